@@ -75,7 +75,8 @@ struct doc {
     unsigned weight;
     bool optional, whole;
     const char *rest_label; /* borrowed */
-    /* The root of a pass sets it, and gets GLANCE_BRIEF_ROWS even in a pipe. */
+    /* A root that reports a pass is brief: it gets GLANCE_BRIEF_ROWS, even in a
+     * pipe. */
     bool is_brief;
 };
 

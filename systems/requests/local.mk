@@ -31,8 +31,9 @@ libordeal_requests_a_SOURCES = \
 	%D%/whole.c \
 	%D%/wire.c %D%/wire.h
 libordeal_requests_a_CPPFLAGS = $(AM_CPPFLAGS) $(JANSSON_CFLAGS) $(CRYPTO_CFLAGS) \
-	$(CURL_CFLAGS) $(PCRE2_CFLAGS) $(ZLIB_CFLAGS)
-ORDEAL_REQUESTS_LIBS = libordeal-requests.a $(CURL_LIBS) $(PCRE2_LIBS) $(ZLIB_LIBS)
+	$(CURL_CFLAGS) $(NGHTTP2_CFLAGS) $(SSL_CFLAGS) $(PCRE2_CFLAGS) $(ZLIB_CFLAGS)
+ORDEAL_REQUESTS_LIBS = libordeal-requests.a $(CURL_LIBS) $(NGHTTP2_LIBS) $(SSL_LIBS) \
+	$(PCRE2_LIBS) $(ZLIB_LIBS)
 
 pkglibexec_PROGRAMS += ordeal-requests
 ordeal_requests_SOURCES = %D%/main.c

@@ -4,6 +4,7 @@
 #include "config.h"
 
 #include <netdb.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sysexits.h>
 
@@ -69,6 +70,7 @@ engine_serve(const struct transport_ops *transport)
         fprintf(stderr, "%s\n", err.text);
         return EX_USAGE;
     }
+    signal(SIGPIPE, SIG_IGN);
     while (serve_write(message)) {
         mempool_release(&p);
         if ((message = serve_read(&p)) == NULL)

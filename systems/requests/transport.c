@@ -2,9 +2,11 @@
 #include "config.h"
 
 #include <ctype.h>
+#include <poll.h>
 #include <string.h>
 
 #include "base/arena.h"
+#include "base/clock.h"
 #include "systems/requests/transport.h"
 
 static const struct transport_ops *const transports[] = {
@@ -44,4 +46,19 @@ transport_take_socket(const struct dial_answer *answer, struct trouble *t)
     return trouble_set(t, TROUBLE_FAILED, "%s",
                        answer->outcome == DIAL_REFUSED ? "refused"
                                                        : "no_connection");
+}
+
+bool
+transport_await(int fd, short events, int64_t deadline_ns)
+{
+    for (;;) {
+        int64_t left_ns = deadline_ns - clock_now_ns(clock_monotonic());
+
+        if (left_ns <= 0)
+            return false;
+        if (ppoll(&(struct pollfd){.fd = fd, .events = events}, 1,
+                  &(struct timespec){left_ns / NS_PER_S, left_ns % NS_PER_S},
+                  NULL) > 0)
+            return true;
+    }
 }

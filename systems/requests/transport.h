@@ -142,6 +142,8 @@ void transport_add_header(struct transport_response *r, const char *name,
 
 /* For connectors: returns the socket of a dial, or why there is none. */
 int transport_take_socket(const struct dial_answer *answer, struct trouble *t);
+/* Waits for events of poll() on a socket. Returns false at the deadline. */
+[[nodiscard]] bool transport_await(int fd, short events, int64_t deadline_ns);
 
 extern const struct transport_ops transport_http_ops, transport_grpc_ops;
 

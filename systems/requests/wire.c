@@ -18,6 +18,7 @@
 
 #include "base/array.h"
 #include "base/clock.h"
+#include "systems/requests/tls.h"
 #include "systems/requests/wire.h"
 
 constexpr long WIRE_CONNECTIONS_MAX = 1024;
@@ -340,7 +341,7 @@ wire_fail(struct wire *w, CURLcode result, struct trouble *t)
     if (w->setting->tls == NULL)
         return trouble_set(t, TROUBLE_FAILED, "no_connection");
     if (result == CURLE_OPERATION_TIMEDOUT)
-        return trouble_set(t, TROUBLE_FAILED, "tls: timeout in the handshake");
+        return trouble_set(t, TROUBLE_FAILED, TLS_TIMEOUT);
     if (result != CURLE_PEER_FAILED_VERIFICATION)
         return trouble_set(t, TROUBLE_FAILED, "tls: %s",
                            w->complaint[0] ? w->complaint
@@ -349,9 +350,7 @@ wire_fail(struct wire *w, CURLcode result, struct trouble *t)
     if (verdict > X509_V_ERR_UNSPECIFIED)
         return trouble_set(t, TROUBLE_FAILED, "tls: %s",
                            X509_verify_cert_error_string(verdict));
-    return trouble_set(t, TROUBLE_FAILED,
-                       "tls: Hostname mismatch, certificate is not valid for "
-                       "'%s'.",
+    return trouble_set(t, TROUBLE_FAILED, TLS_OTHER_NAME,
                        w->request->server_name);
 }
 

@@ -199,11 +199,20 @@ def tls(directory: str) -> None:
                     "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=n1", "-addext",
                     "subjectAltName=DNS:n1", "-out", cert, "-keyout", key],
                    check=True, capture_output=True)
-    peer = Peer(METHODS, grpc.ssl_server_credentials([(key.read_bytes(), cert.read_bytes())],
-                                                     cert.read_bytes(), True))
+    credentials = grpc.ssl_server_credentials([(key.read_bytes(), cert.read_bytes())],
+                                              cert.read_bytes(), True)
+    peer, lacking = Peer(METHODS, credentials), Peer({}, credentials)
     files = {"ca": str(cert), "cert": str(cert), "key": str(key)}
     client = Client(peer.node, tls=files)
     expect("TLS with a client's certificate", [client.outcome(PLAIN) for _ in range(3)], [FIVE] * 3)
+    large = base64.b64encode(bytes(range(256)) * 8000).decode()
+    expect("a stream in both directions that fills the sockets", client.outcome(
+        {"method": "Chat", "json": [{"blob": "{b}"}] * 4, "value": "/*/blob"},
+        args={"b": large}) == ("ok", {"value": [large] * 4}), True)
+    expect("a status before the whole request has left", (client.outcome(
+        {"method": "Chat", "json": [{"blob": "{b}"}] * 8, "fail": ["UNIMPLEMENTED"]},
+        args={"b": large}, **lacking.node)[0], client.outcome(PLAIN)),
+        ("fail", FIVE))
     expect("TLS without it",
            Client(peer.node, tls={"ca": str(cert)}).ask(PLAIN)["outcome"] != "ok", True)
     expect("TLS with another name",
@@ -260,6 +269,13 @@ def resets() -> None:
         expect(f"{name} is indeterminate, and nothing is sent again",
                (before, client.ask(request)["outcome"], unruly.count), (FIVE, "unknown", 1))
         client = Client(unruly.node)
+    unruly.script = [(Unruly.HEADERS, 5, unruly.head(b"200")[2] + b"\0\x0bgrpc-status\x0210"
+                      b"\0\x0cgrpc-message\x06busy: ")]
+    expect("a message that ends in a space", client.outcome(PLAIN),
+           ("unknown", "grpc_ABORTED: busy:"))
+    old = Server(lambda request, link: link.send(b"HTTP/1.1 400 -\r\n\r\n") > 0)
+    expect("a server of HTTP/1", Client(old.node).outcome(PLAIN),
+           ("unknown", "malformed_reply: the server speaks HTTP/1, not gRPC"))
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         expect("a refused connection is a failure",

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The engine sends no request twice, in each situation in which libcurl would: over HTTP/1.1 and
-HTTP/2, with and without TLS. It keeps its connections, and its memory does not grow."""
+"""The engine sends no request twice, in each situation in which libcurl would: over HTTP/1.1,
+HTTP/2 and gRPC, with and without TLS. It keeps its connections, and its memory does not grow."""
 import os
 import socket
 import ssl
@@ -16,7 +16,7 @@ from typing import Any
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.environ["ORDEAL_SRCDIR"] + "/tests/lib")
 import host  # noqa: E402
-from declared import Engine, Server  # noqa: E402
+from declared import BUILD, Engine, Server  # noqa: E402
 
 DATA, HEADERS, RST_STREAM, SETTINGS, GOAWAY = 0, 1, 3, 4, 7
 END_STREAM, END_HEADERS, REFUSED_STREAM, HTTP_1_1_REQUIRED = 1, 4, 7, 13
@@ -83,6 +83,25 @@ class Peer(Server):
         return act not in ("close", "reset", "leave")
 
 
+class GrpcPeer(Peer):
+    """Answers the health check, which needs no schema."""
+
+    def __init__(self, http2: bool, context: ssl.SSLContext | None) -> None:
+        super().__init__(True, context)
+
+    def answer_stream(self, act: str, link: socket.socket, number: int) -> bool:
+        if act not in ("", "leave", "unframed", "drain", "retire"):
+            return super().answer_stream(act, link, number)
+        goaway = frame(GOAWAY, 0, 0, struct.pack(">II", number, 0))
+        link.sendall(
+            goaway * (act == "drain")
+            + frame(HEADERS, END_HEADERS, number, b"\x88\x0f\x10\x10application/grpc")
+            + frame(DATA, 0, number, b"\0\0\0\0\2\x08\1")
+            + frame(HEADERS, END_HEADERS | END_STREAM, number, b"\0\x0bgrpc-status\x010")
+            + goaway * (act == "retire"))
+        return act != "leave"
+
+
 def expect(name: str, got: Any, wanted: Any) -> None:
     points.append(got == wanted)
     print(f"{'ok' if points[-1] else 'not ok'} {len(points)} - {name}"
@@ -91,7 +110,14 @@ def expect(name: str, got: Any, wanted: Any) -> None:
 
 class Client:
     def __init__(self, peer: Peer, **options: Any) -> None:
-        self.peer, self.engine = peer, Engine({"capability": "w"}, {
+        self.peer = peer
+        if isinstance(peer, GrpcPeer):
+            call = {"method": "Health/Check", "value": "/status"}
+            self.value, self.engine = "SERVING", Engine(
+                {"capability": "w"}, {**options, "requests": {"w": {"get": call, "put": call}}},
+                [f"{BUILD}/ordeal-requests", "grpc"])
+            return
+        self.value, self.engine = "7", Engine({"capability": "w"}, {
             "user": "a", "password": "b", "http2": peer.http2, **options, "requests": {"w": {
                 "get": {"path": "/", "value": "body"},
                 "put": {"method": "PUT", "path": "/", "body": "{value}", "value": "body"}}}})
@@ -111,7 +137,7 @@ class Client:
 def once(name: str, peer: Peer, **options: Any) -> None:
     client = Client(peer, **options)
     expect(f"{name}: one connection serves all", ({client.ask("put") for _ in range(5)},
-           client.answer.get("result"), peer.accepted), ({("ok", 1)}, {"value": "7"}, 1))
+           client.answer.get("result"), peer.accepted), ({("ok", 1)}, {"value": client.value}, 1))
     for act in ("close", "reset", "301", "303", "307", "401", "417", "421",
                 *["refuse", "downgrade", "goaway"] * peer.http2):
         expect(f"{name}: {act}", [(client.ask(function, act), client.ask(function))
@@ -122,10 +148,34 @@ def once(name: str, peer: Peer, **options: Any) -> None:
             client.ask("put")), (("unknown", 1), "timeout", ("ok", 1)))
     expect(f"{name}: a response may end with its connection", client.ask("put", "unframed"),
            ("ok", 1))
-    client = Client(peer := Peer(peer.http2, peer.context), **options)
+    client = Client(peer := type(peer)(peer.http2, peer.context), **options)
     client.ask("put", "leave")
     peer.ended.wait(20)
     expect(f"{name}: a closed idle connection costs nothing", client.ask("put"), ("ok", 1))
+
+
+def graceful(name: str, peer: GrpcPeer, **options: Any) -> None:
+    """The peer leaves the connection open after its GOAWAY."""
+    client = Client(peer, **options)
+    for count, (act, when) in enumerate((("drain", "before"), ("retire", "after")), 2):
+        expect(f"{name}: a graceful GOAWAY {when} the response costs no call",
+               (client.ask("put", act), client.ask("put"), peer.accepted),
+               (("ok", 1), ("ok", 1), count))
+
+
+def handshakes(context: ssl.SSLContext, files: Any) -> None:
+    for name, option, outcome, words in (
+            ("another name", files | {"name": "n2"}, "fail", "not valid for 'n2'"),
+            ("an address", files | {"name": "127.0.0.1"}, "fail", "not valid for '127.0.0.1'"),
+            ("an unknown authority", {"name": "n1"}, "fail", "self-signed certificate"),
+            ("no certificate of the client", {"ca": files["ca"]}, "unknown", "")):
+        client = Client(GrpcPeer(True, context), tls=option)
+        expect(f"gRPC with TLS: {name}", (client.ask("put"), words in client.answer["error"]),
+               ((outcome, 0), True))
+    client = Client(GrpcPeer(True, None), tls=files)
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        client.ask("put", port=silent.getsockname()[1], timeout_ms=20)
+    expect("gRPC with TLS: a silent server", client.answer["outcome"], "fail")
 
 
 def chunks() -> None:
@@ -135,16 +185,16 @@ def chunks() -> None:
            b"1\r\n5\r\n0\r\n\r\n")
 
 
-def memory() -> None:
+def memory(name: str, peer: Peer) -> None:
     def pages_after(count: int) -> int:
         for number in range(count):
             client.ask("put", "" if number % 10 else "close", operation=f"a{number}")
         process = Path(f"/proc/{client.engine.program.pid}")
         return int((process / "statm").read_text().split()[5]) + len(os.listdir(process / "fd"))
 
-    client = Client(Peer(False, None))
+    client = Client(peer)
     before = pages_after(200)
-    expect("3,000 more operations need less than 64 more pages or files",
+    expect(f"{name}: 3,000 more operations need less than 64 more pages or files",
            max(pages_after(3000) - before, 64), 64)
 
 
@@ -166,7 +216,12 @@ with host.work_directory() as temporary:
     for version, is_two in ("HTTP/1.1", False), ("HTTP/2", True):
         once(version, Peer(is_two, None))
         once(f"{version} with TLS", Peer(is_two, secure), tls=tls)
+    for case in once, graceful:
+        case("gRPC", GrpcPeer(True, None))
+        case("gRPC with TLS", GrpcPeer(True, secure), tls=tls)
+    handshakes(secure, tls)
 chunks()
-memory()
+memory("HTTP/1.1", Peer(False, None))
+memory("gRPC", GrpcPeer(True, None))
 print(f"1..{len(points)}")
 sys.exit(not all(points))

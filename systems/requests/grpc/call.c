@@ -13,13 +13,19 @@
 constexpr size_t CALL_PREFIX_SIZE = 5; /* a flag for compression; the length */
 constexpr unsigned CALL_FIELDS_MAX = 200;
 constexpr int64_t CALL_TIMEOUT_MAX_MS = 99'999'999; /* the header's 8 digits */
+/* A description cannot set these: gRPC fixes them, or HTTP/2 forbids them. */
+#define CALL_OWN_FIELDS                                                        \
+    "content-type te connection keep-alive proxy-connection "                  \
+    "transfer-encoding upgrade"
 
 struct call {
+    struct channel_reader reader; /* first: handed out */
     struct grpc_receiver *receiver;
     struct transport_response *response;
     struct trouble *trouble;
     enum grpc_flow flow;
     int http_status;
+    bool is_foreign; /* its body is a page of a proxy or of another server */
     unsigned field_count;
     size_t body_size;
     struct buf pending; /* the beginning of the next message */
@@ -55,43 +61,31 @@ grpc_status_message(struct mempool *p, const struct transport_response *r)
 
 /* ---- the response ---- */
 
-/* Returns what makes libcurl end the transfer. */
-static size_t
+static bool
 call_refuse(struct call *c, unsigned kind, const char *why)
 {
     c->flow = trouble_set(c->trouble, kind, "%s", why);
-    return 0;
+    return false;
 }
 
-static size_t
-call_on_line(char *data, size_t one, size_t len, void *call)
+static bool
+call_on_field(struct channel_reader *reader, const char *name,
+              struct span value)
 {
-    CLEANUP(mempool_release) struct mempool p = {0};
-    const char *colon = memchr(data, ':', len);
-    struct call *c = call;
-    struct span value;
+    struct call *c = (struct call *)reader;
     SCOPED_BUF(text);
 
-    if (c->http_status < 200 && len > 10 && memcmp(data, "HTTP/", 5) == 0) {
-        if (data[5] != '2')
-            return call_refuse(c, TROUBLE_MISREAD,
-                               "malformed_reply: the server speaks HTTP/1, "
-                               "not gRPC");
-        c->http_status = (int)strtol(mempool_copy(&p, data + 7, 3), NULL, 10);
-        return len;
-    }
-    if (colon == NULL)
-        return len;
-    if (++c->field_count > CALL_FIELDS_MAX)
+    if (++c->field_count > CALL_FIELDS_MAX + 1) /* with ":status" */
         return call_refuse(c, TROUBLE_OVER_LIMIT,
                            "a response has over 200 headers and trailers");
-    value =
-        text_trim((struct span){colon + 1, len - (size_t)(colon - data) - 1});
+    if (strcmp(name, ":status") == 0) {
+        c->http_status = (int)strtol(value.text, NULL, 10);
+        return true;
+    }
+    value = text_trim(value);
     text_put_valid(&text, value.text, value.len);
-    transport_add_header(c->response,
-                         mempool_copy(&p, data, (size_t)(colon - data)),
-                         buf_text(&text));
-    return len;
+    transport_add_header(c->response, name, buf_text(&text));
+    return true;
 }
 
 /* A message is compressed as the body of HTTP is. */
@@ -119,19 +113,21 @@ call_receive_compressed(struct call *c, struct span message)
         c->trouble);
 }
 
-static size_t
-call_on_body(char *data, size_t one, size_t len, void *call)
+static bool
+call_on_data(struct channel_reader *reader, struct span data)
 {
-    struct call *c = call;
+    struct call *c = (struct call *)reader;
     size_t at = 0;
 
-    if (c->http_status != 200 ||
+    c->is_foreign =
+        c->http_status != 200 ||
         !text_begins(grpc_metadata(c->response, "content-type") ?: "",
-                     "application/grpc"))
-        return 0; /* a page of a proxy or of another server */
+                     "application/grpc");
+    if (c->is_foreign)
+        return false;
     /* Only trailers can end a response that has a body. */
     json_object_del(c->response->headers, "grpc-status");
-    buf_append(&c->pending, data, len);
+    buf_append(&c->pending, data.text, data.len);
     while (c->flow == GRPC_MORE && c->pending.len - at >= CALL_PREFIX_SIZE) {
         const char *prefix = c->pending.data + at;
         struct span message = {prefix + CALL_PREFIX_SIZE, 0};
@@ -151,12 +147,12 @@ call_on_body(char *data, size_t one, size_t len, void *call)
     }
     if (at > 0)
         memmove(c->pending.data, c->pending.data + at, c->pending.len -= at);
-    return c->flow == GRPC_MORE ? len : 0;
+    return c->flow == GRPC_MORE;
 }
 
 /* A status is final, also if the server then resets the stream. */
 static int
-call_conclude(struct call *c, CURLcode result)
+call_conclude(struct call *c)
 {
     const char *status = c->flow == GRPC_ENOUGH
                              ? "0"
@@ -166,8 +162,7 @@ call_conclude(struct call *c, CURLcode result)
     if (c->flow == GRPC_TROUBLE)
         return -1;
     if (c->http_status != 0 &&
-        (c->http_status != 200 ||
-         (status == NULL && result == CURLE_WRITE_ERROR)))
+        (c->http_status != 200 || (status == NULL && c->is_foreign)))
         return trouble_set(c->trouble, TROUBLE_UNKNOWN,
                            "http_%d: the response is not gRPC", c->http_status);
     if (status == NULL)
@@ -183,90 +178,67 @@ call_conclude(struct call *c, CURLcode result)
 
 /* ---- the request ---- */
 
-static void
-call_free_lines(void *lines)
+/* Sets the fields that are sent. A server learns nothing of a response that is
+ * lost on purpose. Returns false for metadata that gRPC does not allow. */
+static bool
+call_list_fields(struct mempool *p, const struct transport_request *r,
+                 struct transport_request *ret)
 {
-    curl_slist_free_all(lines);
-}
-
-static struct curl_slist *
-call_append(struct curl_slist *lines, const char *line)
-{
-    if ((lines = curl_slist_append(lines, line)) == NULL)
-        arena_out_of_memory(strlen(line));
-    return lines;
-}
-
-/* A server learns nothing of a response that is lost on purpose. Returns NULL
- * for metadata that gRPC does not allow. */
-static struct curl_slist *
-call_list_headers(struct mempool *p, const struct transport_request *r)
-{
-    static const char *const usual[] = {"te: trailers",
-                                        "grpc-accept-encoding: gzip,deflate",
-                                        "Accept:", "Expect:"};
+    const struct transport_header usual[] = {
+        {":authority", mempool_printf(p, "%s:%u", r->server_name, r->to.port)},
+        {"content-type", "application/grpc"},
+        {"te", "trailers"},
+        {"grpc-accept-encoding", "gzip,deflate"}};
     int64_t left_ms =
         (r->deadline_ns - clock_now_ns(clock_monotonic())) / NS_PER_MS + 1;
-    struct curl_slist *lines =
-        mempool_add(p, call_append(NULL, "content-type: application/grpc"),
-                    call_free_lines);
-    const char *host = NULL;
+    size_t count = ARRAY_LEN(usual);
+    struct transport_header *all =
+        memcpy(mempool_alloc(p, count + 1 + r->header_count, sizeof(*all)),
+               usual, sizeof(usual));
 
-    for (size_t i = 0; i < ARRAY_LEN(usual); i++)
-        call_append(lines, usual[i]);
     if (r->hang_up_ns == 0)
-        call_append(lines, mempool_printf(
-                               p, "grpc-timeout: %dm",
-                               (int)MIN(MAX(left_ms, 1), CALL_TIMEOUT_MAX_MS)));
+        all[count++] = (struct transport_header){
+            "grpc-timeout",
+            mempool_printf(p, "%dm",
+                           (int)MIN(MAX(left_ms, 1), CALL_TIMEOUT_MAX_MS))};
     for (size_t i = 0; i < r->header_count; i++) {
-        const char *name = r->headers[i].name, *value = r->headers[i].value;
+        const char *name = text_lower(p, text_span(r->headers[i].name));
+        struct span value = text_trim(text_span(r->headers[i].value));
 
-        if (strcasecmp(name, "content-type") == 0) /* that of JSON */
+        if (text_is_among(name, CALL_OWN_FIELDS))
             continue;
-        if (!pattern_finds(PATTERN("^[-.0-9A-Z_a-z]+\\z"), name) ||
-            !pattern_finds(PATTERN("^[ -~]*\\z"), value))
-            return NULL;
-        if (strcasecmp(name, "host") == 0)
-            host = value;
-        else if (text_trim(text_span(value)).len == 0)
-            call_append(lines, mempool_printf(p, "%s;", name));
+        if (!pattern_finds(PATTERN("^[-.0-9_a-z]+\\z"), name) ||
+            !pattern_finds(PATTERN("^[ -~]*\\z"), r->headers[i].value))
+            return false;
+        if (strcmp(name, "host") == 0)
+            all[0].value = mempool_copy(p, value.text, value.len);
         else
-            call_append(lines, mempool_printf(p, "%s: %s", name, value));
+            all[count++] = (struct transport_header){
+                name, mempool_copy(p, value.text, value.len)};
     }
-    return call_append(lines, host != NULL
-                                  ? mempool_printf(p, "Host: %s", host)
-                                  : mempool_printf(p, "Host: %s:%u",
-                                                   r->server_name, r->to.port));
+    ret->headers = all;
+    ret->header_count = count;
+    return true;
 }
 
 int
-grpc_call(struct wire *w, const struct transport_request *request,
+grpc_call(struct channel *channel, const struct transport_request *request,
           struct grpc_receiver *receiver, struct transport_response *ret,
           struct trouble *t)
 {
     CLEANUP(mempool_release) struct mempool p = {0};
-    struct call c = {.receiver = receiver,
+    struct call c = {.reader = {call_on_field, call_on_data},
+                     .receiver = receiver,
                      .response = ret,
                      .trouble = t,
                      .pending.max = SIZE_MAX / 2};
-    struct curl_slist *lines = call_list_headers(&p, request);
-    CURL *easy = wire_handle(w);
-    CURLcode result;
+    struct transport_request sent = *request;
     int rc;
 
-    if (lines == NULL)
+    if (!call_list_fields(&p, request, &sent))
         return trouble_set(t, TROUBLE_FAILED | TROUBLE_FINAL, "invalid_header");
-    curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE,
-                     (curl_off_t)request->body_len);
-    curl_easy_setopt(easy, CURLOPT_POSTFIELDS, request->body);
-    curl_easy_setopt(easy, CURLOPT_REQUEST_TARGET, request->path);
-    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, lines);
-    curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, call_on_line);
-    curl_easy_setopt(easy, CURLOPT_HEADERDATA, &c);
-    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, call_on_body);
-    curl_easy_setopt(easy, CURLOPT_WRITEDATA, &c);
-    rc = wire_transfer(w, request, &result, t) < 0 ? -1
-                                                   : call_conclude(&c, result);
+    rc = channel_exchange(channel, &sent, &c.reader, t) < 0 ? -1
+                                                            : call_conclude(&c);
     buf_release(&c.pending);
     return rc;
 }

@@ -25,7 +25,7 @@ constexpr unsigned GRPC_MISTAKE =
 constexpr size_t GRPC_CHECKED_MAX = 32;
 
 struct grpc_client {
-    struct wire *wire;
+    struct channel *channel;
     const struct proto_schema *given; /* without files, the standard types */
     bool reflects;
     json_t *shared_steps; /* of the conditions for all requests */
@@ -100,7 +100,7 @@ grpc_find_method(struct grpc_client *c, const struct transport_request *r,
     if (grpc_needs_reflection(c, r->declared)) {
         struct proto_schema **s = grpc_reflected_of(c, r->to.role ?: "");
 
-        if (*s == NULL && (*s = grpc_reflect(c->wire, r, t)) == NULL)
+        if (*s == NULL && (*s = grpc_reflect(c->channel, r, t)) == NULL)
             return NULL;
         /* Another node, or a later version, may have what this one lacks. */
         if ((m = grpc_check_once(c, *s, r, &err)) == NULL)
@@ -283,7 +283,7 @@ static int
 grpc_describe(struct grpc_client *c, const struct transport_request *request,
               struct transport_response *ret, struct trouble *t)
 {
-    struct proto_schema *s = grpc_reflect(c->wire, request, t);
+    struct proto_schema *s = grpc_reflect(c->channel, request, t);
     json_auto_t *described = s == NULL ? NULL : proto_describe(s);
 
     if (s == NULL)
@@ -324,7 +324,7 @@ grpc_send(void *state, const struct transport_request *request,
     call.body = buf_text(&body);
     call.body_len = body.len;
     buf_puts(&ret->body, r.method->server_streams ? "[" : "");
-    if (grpc_call(c->wire, &call, &r.receiver, ret, t) < 0)
+    if (grpc_call(c->channel, &call, &r.receiver, ret, t) < 0)
         return -1;
     if (ret->code != GRPC_OK)
         grpc_put_error(&p, &r, ret);
@@ -356,13 +356,12 @@ static void *
 grpc_open(const struct transport_setting *setting, struct error *err)
 {
     const struct proto_schema *given = grpc_load_schema(setting, err);
-    struct wire *wire = given == NULL ? NULL : wire_new(setting, true, err);
     struct grpc_client *c;
 
-    if (wire == NULL)
+    if (given == NULL)
         return NULL;
     c = xcalloc(1, sizeof(*c));
-    *c = (struct grpc_client){.wire = wire,
+    *c = (struct grpc_client){.channel = channel_new(setting),
                               .given = given,
                               .reflects = json_object_size(given->files) == 0,
                               .shared_steps = json_object(),
@@ -383,7 +382,7 @@ grpc_close(void *state)
     free(c->reflected);
     json_decref(c->shared_steps);
     json_decref(c->checked);
-    wire_free(c->wire);
+    channel_free(c->channel);
     free(c);
 }
 

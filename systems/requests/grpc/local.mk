@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 libordeal_requests_a_SOURCES += \
 	%D%/call.c %D%/call.h \
+	%D%/channel.c %D%/channel.h \
 	%D%/codec.h %D%/decode.c %D%/encode.c \
 	%D%/declaration.c %D%/declaration.h \
 	%D%/describe.c %D%/describe.h \

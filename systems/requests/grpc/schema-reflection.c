@@ -6,7 +6,6 @@
  */
 #include "config.h"
 
-#include "base/clock.h"
 #include "base/grpc-status.h"
 #include "systems/requests/grpc/schemas.h"
 
@@ -57,13 +56,12 @@ reflection_receive(struct grpc_receiver *receiver, struct span message,
 }
 
 static int
-reflection_call(struct reflection *r, struct wire *w,
+reflection_call(struct reflection *r, struct channel *channel,
                 struct transport_request request, struct trouble *t)
 {
     CLEANUP(mempool_release) struct mempool p = {0};
     struct transport_response got = {.headers =
                                          mempool_json(&p, json_object())};
-    bool is_reset = false;
 
     request.body_len = r->questions.len;
     request.body = mempool_take(&p, &r->questions);
@@ -71,14 +69,8 @@ reflection_call(struct reflection *r, struct wire *w,
     for (; r->version < ARRAY_LEN(reflection_paths); r->version++) {
         request.path = reflection_paths[r->version];
         json_object_clear(got.headers);
-        if (grpc_call(w, &request, &r->receiver, &got, t) < 0) {
-            /* A reset may hide an early UNIMPLEMENTED (wire.c). */
-            if (!(is_reset =
-                      t->kind == TROUBLE_UNKNOWN &&
-                      clock_now_ns(clock_monotonic()) < request.deadline_ns))
-                return trouble_before_effect(t, "");
-            continue;
-        }
+        if (grpc_call(channel, &request, &r->receiver, &got, t) < 0)
+            return trouble_before_effect(t, "");
         if (got.code == GRPC_OK)
             return 0;
         if (got.code != GRPC_UNIMPLEMENTED)
@@ -87,15 +79,13 @@ reflection_call(struct reflection *r, struct wire *w,
                 grpc_status_of(got.code)->name,
                 text_one_line(&p, text_of(&p, grpc_status_message(&p, &got))));
     }
-    if (is_reset)
-        return trouble_before_effect(t, "");
     return trouble_set(t, TROUBLE_FAILED | TROUBLE_FINAL | TROUBLE_MISREAD,
                        "the server has no reflection; set the protocol's "
                        "'schema' to its .proto file or descriptor set");
 }
 
 struct proto_schema *
-grpc_reflect(struct wire *w, const struct transport_request *request,
+grpc_reflect(struct channel *channel, const struct transport_request *request,
              struct trouble *t)
 {
     struct reflection r = {.receiver = {reflection_receive},
@@ -106,7 +96,7 @@ grpc_reflect(struct wire *w, const struct transport_request *request,
 
     reflection_ask(&r, ASK_SERVICES, text_span("*"));
     while (r.questions.len > 0) { /* the deadline ends it otherwise */
-        if (reflection_call(&r, w, *request, t) < 0) {
+        if (reflection_call(&r, channel, *request, t) < 0) {
             buf_release(&r.questions);
             proto_schema_free(r.schema);
             return NULL;

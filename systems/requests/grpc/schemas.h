@@ -13,7 +13,7 @@ grpc_load_schema(const struct transport_setting *setting, struct error *err);
 
 /* Asks the request's server for a new schema, with the request's metadata and
  * within its deadline. Any trouble is a failure of that request. */
-struct proto_schema *grpc_reflect(struct wire *w,
+struct proto_schema *grpc_reflect(struct channel *channel,
                                   const struct transport_request *request,
                                   struct trouble *t);
 
