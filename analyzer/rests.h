@@ -92,7 +92,8 @@ struct rest_episode {
     struct rest_episode *origin; /* that it replays, or NULL */
     bool partial;                /* it replays only some calls */
     bool rested;                 /* a stage has read it */
-    bool replay_rested;          /* and one has read a whole replay of it */
+    bool seen;                   /* and may have shown what its calls did */
+    bool replay_rested;          /* a stage has read a whole replay of it */
     bool resent;                 /* a mutation was sent again since */
     bool resent_early;           /* before the first stage of its last rest */
     int64_t seed;
@@ -125,12 +126,14 @@ struct rest_operation {
     json_t *served[NODE_COUNT_MAX]; /* the last read that succeeded there */
     struct rest_answer first;       /* of a read */
     const char *first_prefix;
+    json_t *latest; /* the response to a read that names no own object */
 };
 
 /* An episode whose accepted mutations a stage has put to the test. */
 struct rest_comparison {
     enum rest_stage stage;
     uint32_t from, to; /* events */
+    const struct rest_episode *episode;
 };
 
 struct rests {
@@ -168,8 +171,9 @@ enum rest_need : uint8_t {
 rests_look(struct rests *r, const json_t *read,
            bool (*matters)(void *ctx, const struct rest_field *f), void *ctx);
 
-/* Returns whether some response has depended on the calls before it. If none
- * has, equal responses prove nothing. */
+/* Returns whether some response has depended on the calls before it, also in an
+ * episode that met a disturbance. If none has, equal responses prove nothing.
+ */
 [[nodiscard]] bool rests_see_calls(const struct rests *r);
 
 /* Returns the episode's difference in that field and stage, or NULL. */

@@ -573,8 +573,46 @@ compare_with_first(struct rests *r, const struct rest_read *read)
 }
 
 bool
+rest_read_is_own(const json_t *read, const struct rest_episode *e)
+{
+    CLEANUP_FREE char *request =
+        json_dumps(json_object_get(read, "request"), JSON_COMPACT);
+
+    return json_object_get(read, "links") != nullptr ||
+           strstr(request ?: "", e->name) != nullptr;
+}
+
+/* A listing whose page is full gives the same response after each episode. */
+static void
+compare_note_sight(const struct rest_read *read)
+{
+    struct rest_operation *op = read->operation;
+    json_t *response = nullptr;
+
+    for (unsigned i = 0; response == nullptr && i < NODE_COUNT_MAX; i++)
+        response = read->nodes[i].last.response;
+    if (response == nullptr)
+        return;
+    if (rest_read_is_own(read->call, read->episode)) {
+        read->episode->seen = true;
+    } else if (!json_equal(response, op->latest)) {
+        read->episode->seen = true;
+        json_decref(op->latest);
+        op->latest = json_incref(response);
+    }
+}
+
+bool
 rests_see_calls(const struct rests *r)
 {
+    bool disturbed = false, seen = false;
+
+    FOR_EACH (c, r->comparisons) {
+        disturbed |= c->stage == STAGE_AFTER;
+        seen |= c->stage == STAGE_AFTER && c->episode->seen;
+    }
+    if (disturbed && !seen)
+        return false;
     FOR_EACH (f, r->fields)
         if (f->varies && !f->moves)
             return true;
@@ -594,6 +632,8 @@ compare_conclude(struct rests *r, struct rest_read *read, bool waited)
         compare_drop_converged(read, &all);
         compare_count_agreement(r, read, &all);
     }
+    if (stage == STAGE_BEFORE && !read->episode->rested)
+        compare_note_sight(read);
     if (stage == STAGE_BEFORE && !r->progress->status_varies)
         compare_with_first(r, read);
     FOR_EACH (s, all) {
@@ -627,7 +667,7 @@ rests_compare(struct rests *r, bool waited)
         for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
             event = MAX(event, read->nodes[i].last.event);
         *LIST_NEW(r->comparisons) =
-            (struct rest_comparison){p->stage, e->first_event, event};
+            (struct rest_comparison){p->stage, e->first_event, event, e};
     }
     FOR_EACH (read, p->reads) {
         struct rest_episode *e = read->episode;

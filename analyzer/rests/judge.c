@@ -158,16 +158,13 @@ rests_is_flawed(const struct rest_episode *e)
 bool
 rests_dismiss_field(const struct rest_difference *d)
 {
-    CLEANUP_FREE char *request =
-        json_dumps(json_object_get(d->read, "request"), JSON_COMPACT);
-    bool own = json_object_get(d->read, "links") != nullptr ||
-               strstr(request ?: "", d->episode->name) != nullptr;
     const char *why;
 
     if (rests_judge(d, &why) != DIFFERENCE_DISMISSED || !d->scalar)
         return false;
     if (string_is(why, IGNORED_ARBITRARY))
-        return (own || d->stage == STAGE_BEFORE) &&
+        return (rest_read_is_own(d->read, d->episode) ||
+                d->stage == STAGE_BEFORE) &&
                !rests_is_flawed(d->episode);
     return !string_is(why, IGNORED_ONCE);
 }

@@ -56,6 +56,9 @@ rest_answer_set(struct rest_answer *to, const struct rest_answer *from)
 }
 
 [[nodiscard]] char *rest_read_name(const char *prefix, int64_t n);
+/* Returns whether the read names an object of the episode. */
+[[nodiscard]] bool rest_read_is_own(const json_t *read,
+                                    const struct rest_episode *e);
 void rest_difference_free(struct rest_difference *d);
 
 /* Keeps the differences of the stage that ends. */

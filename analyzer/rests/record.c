@@ -97,6 +97,7 @@ rests_free(struct rests *r)
     FOR_EACH (op, r->operations) {
         counts_release(&op->errors);
         json_decref(op->first.response);
+        json_decref(op->latest);
         for (unsigned i = 0; i < NODE_COUNT_MAX; i++)
             json_decref(op->served[i]);
     }

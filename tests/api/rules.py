@@ -158,6 +158,16 @@ def constant(*bodies: Any) -> History:
     return h
 
 
+def listed(*pages: Any) -> History:
+    """Only the last episode meets a restart."""
+    h = History()
+    for page in pages:
+        h.episode()
+        h.stage("before", page)
+    h.stage("after", pages[-1])
+    return h
+
+
 def named(prefix: int) -> dict[str, Any]:
     return {"owner": f"api{prefix:06}-a"}
 
@@ -290,6 +300,9 @@ def main(work: str) -> None:
         ("reads that never change prove nothing",
          lambda: [entry(check(work, constant(*bodies)), "api_durability")["verdict"] == "valid"
                   for bodies in ((V0, V0), (V0, V1), (V0, GONE))] == [False, True, True]),
+        ("nor does a listing once its page is full",
+         lambda: [entry(check(work, listed([1], [1, 2], last)), "api_durability")["verdict"]
+                  == "valid" for last in ([1, 2], [1, 2, 3])] == [False, True]),
         ("a field that also differs alone is no part of another's finding",
          lambda: "bb" in check(work, unshrunk(True))["findings"][0]["signature"]),
         ("damaged histories crash nothing", lambda: survives_damage(work)),

@@ -128,7 +128,7 @@ api_check_stage(struct checker_run *run, const struct checker_ops *ops,
     bool blind = all.count == 0 && !rests_see_calls(r), compared = false;
 
     FOR_EACH (c, r->comparisons) {
-        if (c->stage != stage || blind)
+        if (c->stage != stage || blind || !c->episode->seen)
             continue;
         compared = true;
         opportunities_add(run->opportunities, run->property, c->from, c->to);

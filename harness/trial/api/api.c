@@ -17,6 +17,9 @@ constexpr int64_t API_ROUND_NS = 2 * NS_PER_S;
 constexpr size_t API_ROUND_EPISODES = 3;
 /* So many kinds of fault get a round even if that time is over. */
 constexpr size_t API_KINDS_MIN = 3;
+/* Replays do not count towards the time for rounds, but no round begins once
+ * they have doubled it, and added this. */
+constexpr int64_t API_REPLAYS_NS = 60 * NS_PER_S;
 constexpr int64_t API_CONVERGE_NS = 2 * NS_PER_S;
 
 /* Each use has its own sequence, so that a shorter window changes no other. */
@@ -260,6 +263,8 @@ api_run_rounds(struct trial_api *a)
     int64_t left_ns = a->workload->restarts_ms < 0
                           ? a->trial->spec.window_ns / API_WINDOW_PARTS
                           : a->workload->restarts_ms * NS_PER_MS;
+    int64_t until_ns =
+        clock_now_ns(clock_monotonic()) + 2 * left_ns + API_REPLAYS_NS;
     size_t least =
         MIN(MAX(faults.count, 1 + (actions.count > 0)), API_KINDS_MIN);
     struct rng seeds = api_seeds(a, "api-rounds");
@@ -283,6 +288,7 @@ api_run_rounds(struct trial_api *a)
         api_ask_across(a, &all, &d, nullptr);
         left_ns -= clock_now_ns(clock_monotonic()) - a->round_ns;
         api_confirm_disturbed(a, &d);
+        left_ns = MIN(left_ns, until_ns - clock_now_ns(clock_monotonic()));
     }
 }
 
@@ -301,9 +307,9 @@ api_require_effects(struct trial_api *a)
     else if (a->workload->episode < 0 && !api_is_over(a) &&
              !rests_see_calls(a->rests))
         a->workload->base.vacuous =
-            "no read of the API showed an effect of a mutation, so nothing "
-            "was compared; the note below has the errors, and 'ordeal history "
-            "cat' the responses";
+            "the API's reads did not show the effects of its mutations, "
+            "because they fail or list only a page that is full; the note "
+            "below has the errors, and 'ordeal history cat' the responses";
 }
 
 static void
