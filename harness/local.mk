@@ -59,6 +59,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/hunt/sequences.c \
 	%D%/suites/hunt/shrinks.c \
 	%D%/suites/hunt/sizes.c \
+	%D%/suites/hunt/sources/api-trials.c \
 	%D%/suites/hunt/sources/blackout.c \
 	%D%/suites/hunt/sources/holds.c \
 	%D%/suites/hunt/sources/calls.c \

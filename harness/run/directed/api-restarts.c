@@ -27,16 +27,13 @@ api_restarts_plan(struct directed_plan *p)
         sketch_workload(p->scenario), "restarts_ms",
         json_integer(API_RESTARTS_MS +
                      p->context->rounds * API_RESTARTS_ROUND_MS));
-    /* No other trial of an opening reaches as much code, so it comes first. */
-    p->cost_ns = 1;
     return directed_append(p, "kill", json_pack("{s:s}", "target", "all"));
 }
 
 const struct directed_trial directed_api_restarts = {
     .name = "api-restarts",
     .description = "calls from the whole API between kills of all nodes",
-    .traits = DIRECTED_SINGLE,
-    .weight = 4,
+    .traits = DIRECTED_SINGLE | DIRECTED_MIXED_IN,
     .kind = "kill",
     .why_not = api_restarts_why_not,
     .plan = api_restarts_plan,

@@ -257,7 +257,11 @@ focus_ended(struct hunt *h, void *state, const struct ledger_trial *t,
         return;
     if (t->option != NULL)
         focus_count_optional(h, t, draft);
-    if (t->option != NULL || draft == NULL || draft->origin != &source_focus)
+    if (t->option != NULL || draft == NULL)
+        return;
+    if (draft->origin == &source_api && draft_node_count(draft) == 1)
+        h->focus.needs_peers |= !decided;
+    if (draft->origin != &source_focus)
         return;
     if (trial != NULL)
         counts_add(&h->state.focused, focus_key(trial), decided);

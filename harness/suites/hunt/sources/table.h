@@ -53,6 +53,9 @@ constexpr double SHARE_UNLIMITED = 0;
 constexpr double SHARE_FOCUS = 0.17;
 constexpr double SHARE_FOCUS_STANDALONE = 0.4;
 
+/* The first trials of the whole API come one after the other. */
+constexpr double SHARE_API = 0.3;
+
 /* Most novel crash states come in the first round. */
 constexpr double SHARE_FIRST_SWEEPS = 0.5;
 constexpr double SHARE_LATER_SWEEPS = 0.2;
@@ -104,6 +107,7 @@ struct source_row {
     X(blackout)                                                                \
     X(calls)                                                                   \
     X(upgrade)                                                                 \
+    X(api, .waits = PHASE_ONLY_WALK, .shares = {{.fraction = SHARE_API}})      \
     X(promise)                                                                 \
     X(focus, .waits = PHASE_BEHIND_IN_OPENING,                                 \
       .shares = {{SHARE_UNLIMITED, .during = PHASE_OPENING},                   \
