@@ -3,6 +3,7 @@
 """nats-restarts.py CASE [SERVER]: exits with 1 if a kill changes what JetStream answers.
 
   limit      one server: a message that a limit has removed returns
+  filter     one server: a consumer whose filter was removed counts no new message
   purge      three servers: a purge that keeps one message is executed again
   ack-floor  three servers: a consumer forgets where a purge has moved it
 
@@ -19,7 +20,7 @@ from collections.abc import Iterator
 from typing import Any
 
 case, program = [*sys.argv[1:], "nats-server"][:2] if sys.argv[1:] else sys.exit(__doc__)
-HOSTS = [f"127.0.0.{n}" for n in range(1, 2 if case == "limit" else 4)]
+HOSTS = [f"127.0.0.{n}" for n in range(1, 2 if case in ("limit", "filter") else 4)]
 STREAM = {"name": "s", "subjects": ["s.*"], "num_replicas": len(HOSTS)}
 
 
@@ -60,14 +61,14 @@ def servers(directory: str) -> Iterator[None]:
 
 def change() -> None:
     ask("$JS.API.STREAM.CREATE.s", STREAM | {"max_msgs": 1 if case == "limit" else -1})
-    if case == "ack-floor":
+    for more in {"ack-floor": [{}], "filter": [{"filter_subject": "s.*"}, {}]}.get(case, []):
         ask("$JS.API.CONSUMER.DURABLE.CREATE.s.c",
-            {"stream_name": "s", "config": {"durable_name": "c", "ack_policy": "explicit"}})
+            {"stream_name": "s", "config": {"durable_name": "c", "ack_policy": "explicit"} | more})
     ask("s.a", 1)
     ask("s.a", 2)
     if case == "limit":
         ask("$JS.API.STREAM.UPDATE.s", STREAM | {"max_msgs": 5})
-    else:
+    elif case != "filter":
         ask("$JS.API.STREAM.PURGE.s", {"keep": 1} if case == "purge" else {})
         ask("s.b", 3)
 
@@ -75,8 +76,8 @@ def change() -> None:
 def observe() -> Any:
     ask("$JS.API.STREAM.INFO.s")
     time.sleep(3)
-    if case == "ack-floor":
-        return ask("$JS.API.CONSUMER.INFO.s.c")["ack_floor"]
+    if case in ("ack-floor", "filter"):
+        return ask("$JS.API.CONSUMER.INFO.s.c")["num_pending" if case == "filter" else "ack_floor"]
     state = ask("$JS.API.STREAM.INFO.s")["state"]
     return {name: state[name] for name in ("messages", "first_seq", "last_seq")}
 
