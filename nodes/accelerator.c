@@ -3,7 +3,8 @@
  * Two probes.  The quick one gives QEMU a ROM of a few instructions, which
  * write one letter to the serial port and end the machine.  The other boots the
  * guest kernel without a root file system: it panics and wants to reboot.  QEMU
- * ends with 0 after each.
+ * ends with 0 after each.  Their result is kept in the cache for one boot of
+ * the host, one QEMU and one guest kernel.
  *
  * Failure modes: no QEMU, no KVM, KVM that cannot make a machine with the
  * host's CPU (QEMU ends with 1 or a signal and says why), KVM whose kernels
@@ -23,6 +24,7 @@
 
 #include "base/arena.h"
 #include "base/file.h"
+#include "base/json-get.h"
 #include "base/process.h"
 #include "nodes/accelerator.h"
 #include "vm-images/architecture.h"
@@ -40,6 +42,7 @@
 static struct {
     pthread_mutex_t mutex;
     bool rom_done, kernel_done;
+    bool afresh; /* the cache does not count */
     enum accelerator answer;
     char reason[256];
 } probe = {.mutex = PTHREAD_MUTEX_INITIALIZER};
@@ -202,22 +205,97 @@ probe_run(const char *kernel, int64_t timeout_ns)
     }
 }
 
+/* Returns what the result depends on, or NULL if no probe would run. */
+static char *
+probe_describe(const char *kernel)
+{
+    struct error none = {0};
+    const struct architecture *a = architecture_of_guests(&none);
+    CLEANUP_FREE char *qemu = a == NULL ? NULL : process_find_program(a->qemu);
+    CLEANUP_FREE char *boot =
+        file_read("/proc/sys/kernel/random/boot_id", 64, NULL, &none);
+    struct stat program, image;
+
+    if (qemu == NULL || boot == NULL || stat(qemu, &program) < 0 ||
+        stat(kernel, &image) < 0 || accelerator_check_device(&none) < 0)
+        return NULL;
+    return xasprintf("%.36s %s %lld %lld", boot, a->name,
+                     (long long)program.st_mtime, (long long)image.st_size);
+}
+
+/* A busy host may have caused a refusal, so a demand for KVM tries again. */
+static bool
+probe_recall(const char *path, const char *subject)
+{
+    json_auto_t *known = json_load_file(path, 0, NULL);
+    bool kvm = json_get_bool(known, "kvm");
+
+    if (probe.afresh || !json_get_is(known, "of", subject) ||
+        (!kvm && accelerator_requires_kvm()))
+        return false;
+    probe.answer = kvm ? ACCELERATOR_KVM : ACCELERATOR_TCG;
+    snprintf(probe.reason, sizeof(probe.reason),
+             "%.200s (remembered; 'ordeal doctor' tests it again)",
+             json_get_text(known, "reason"));
+    return true;
+}
+
+static void
+probe_remember(const char *path, const char *subject)
+{
+    json_auto_t *known =
+        json_pack("{s:s, s:b, s:s}", "of", subject, "kvm",
+                  probe.answer == ACCELERATOR_KVM, "reason", probe.reason);
+    CLEANUP_FREE char *text = json_dumps(known, 0);
+    CLEANUP_FREE char *dir = cache_path("");
+    struct error read_only = {0};
+
+    if (text != NULL && dir_make(dir, 0755, &read_only) == 0)
+        file_write_atomic(path, text, strlen(text), 0644, &read_only);
+}
+
+static void
+probe_rom_once(void)
+{
+    if (!probe.rom_done)
+        probe_run(NULL, PROBE_TIMEOUT_NS);
+    probe.rom_done = true;
+}
+
+static void
+probe_image(const char *image_dir)
+{
+    CLEANUP_FREE char *kernel = xasprintf("%s/vmlinuz", image_dir);
+    CLEANUP_FREE char *subject = probe_describe(kernel);
+    CLEANUP_FREE char *path = cache_path("accelerator.json");
+
+    if (subject == NULL || !probe_recall(path, subject)) {
+        probe_rom_once();
+        if (probe.answer == ACCELERATOR_KVM)
+            probe_run(kernel, PROBE_KERNEL_TIMEOUT_NS);
+        if (subject != NULL)
+            probe_remember(path, subject);
+    }
+    probe.rom_done = probe.kernel_done = true;
+}
+
+void
+accelerator_forget(void)
+{
+    pthread_mutex_lock(&probe.mutex);
+    probe.afresh = true;
+    pthread_mutex_unlock(&probe.mutex);
+}
+
 enum accelerator
 accelerator_choose(const char *image_dir, char *ret_reason, size_t size)
 {
     enum accelerator answer;
 
     pthread_mutex_lock(&probe.mutex);
-    if (!probe.rom_done)
-        probe_run(NULL, PROBE_TIMEOUT_NS);
-    probe.rom_done = true;
-    if (image_dir != NULL && !probe.kernel_done) {
-        CLEANUP_FREE char *kernel = xasprintf("%s/vmlinuz", image_dir);
-
-        if (probe.answer == ACCELERATOR_KVM)
-            probe_run(kernel, PROBE_KERNEL_TIMEOUT_NS);
-        probe.kernel_done = true;
-    }
+    if (image_dir != NULL && !probe.kernel_done)
+        probe_image(image_dir);
+    probe_rom_once();
     answer = probe.answer;
     if (ret_reason != NULL)
         snprintf(ret_reason, size, "%s", probe.reason);

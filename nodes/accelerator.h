@@ -37,10 +37,14 @@ enum accelerator provider_probe_accelerator(char *ret_reason, size_t size);
 
 /*
  * The same, and KVM must also have booted this image's kernel.  From then on
- * provider_probe_accelerator() gives this answer too.
+ * provider_probe_accelerator() gives this answer too.  Other processes recall
+ * it until the host boots again.
  */
 enum accelerator accelerator_choose(const char *image_dir, char *ret_reason,
                                     size_t size);
+
+/* This process then probes by itself, and replaces the remembered answer. */
+void accelerator_forget(void);
 
 /*
  * Whether QEMU runs a virtual CPU with "kvm" or "tcg" within the time: a few

@@ -121,6 +121,7 @@ libvirt_check_accelerator(struct provider *p, struct diagnosis *ret)
      */
     if (image_path(&image, &none) < 0)
         image = NULL;
+    accelerator_forget();
     found = accelerator_choose(image, reason, sizeof(reason));
     diagnosis_ok(ret, "%s%s", reason,
                  found == ACCELERATOR_KVM ? "" : ": works, slower");
