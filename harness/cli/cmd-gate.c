@@ -191,7 +191,7 @@ gate_main(const struct command *self, int argc, char **argv)
     const struct option_spec specs[] = {
         {"lanes", 'l', OPTION_STRING, &lanes, "NUMBER|auto",
          "clusters at the same time; auto: as many as the host carries "
-         "(default: auto for a derived suite on local nodes, else 1)"},
+         "(default: auto for a derived suite on this host, else 1)"},
         {"budget", 0, OPTION_DURATION, &o.budget_ns, "DURATION",
          "end within this time: shorten windows, then leave out rows"},
         {"known", 0, OPTION_STRING, &o.known, "FILE",

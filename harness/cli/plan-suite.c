@@ -87,14 +87,16 @@ plan_minutes(int64_t ns)
 static void
 plan_print_automatic(struct gate_state *state, int64_t retests_ns)
 {
+    bool local = gate_state_is_local(state);
     struct lanes_auto l;
 
     lanes_auto_init(&l, NULL, 0);
-    lanes_auto_begin_local(&l);
+    lanes_auto_begin(&l, !local);
     printf("A gate chooses its lanes. If this host is idle, expect about %u, "
            "and %lld min%s.\n",
            l.allowed,
-           plan_minutes(budget_simulate_beside(state, l.allowed) +
+           plan_minutes((local ? budget_simulate_beside(state, l.allowed)
+                               : budget_simulate(state, 0, l.allowed)) +
                         retests_ns / l.allowed),
            retests_ns > 0 ? " in all" : "");
 }
@@ -311,6 +313,6 @@ plan_suite(const struct plan_suite *o, struct error *err)
     else
         plan_print_text(state, basis, total_ns, lanes,
                         automatic && derived != NULL &&
-                            gate_state_is_local(state));
+                            gate_state_is_on_this_host(state));
     return 0;
 }

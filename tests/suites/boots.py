@@ -11,7 +11,7 @@ from machines import LOST  # noqa: E402
 from simulated import (HERE, KILLED, PASSED, ROWS, VIOLATION, Json, World, bug,  # noqa: E402
                        run_tests, scenario)
 
-SLOW: Json = {"boot_ms": 55_000, "setup_ms": 125_000}
+SLOW: Json = {"boot_ms": 55_000, "setup_ms": 125_000, "lanes": 1}
 
 
 def gate_time(w: World, words: str, **keys: Json) -> Json:
@@ -49,6 +49,24 @@ def test_a_nightly_on_slow_machines_serves_between_reboots(w: World) -> None:
                         for stage in ("injected", "proved_healed"))
         assert len(begins) >= 4
         assert all(b - e >= 2 * SLOW["boot_ms"] for b, e in zip(begins, [0, *ends]))
+
+
+def test_machines_of_this_host_get_the_lanes_that_it_carries(w: World) -> None:
+    def seconds(provider: str, lanes: int) -> float:
+        return w.run(f"gate ./kv --provider {provider}", PASSED, boot_ms=3000, lanes=lanes).seconds
+
+    w.tolerate("crash, pause, partition")
+    assert seconds("libvirt", 4) < 0.6 * seconds("libvirt", 1)
+    assert seconds("kubevirt", 4) > 0.8 * seconds("kubevirt", 1)
+    assert "chooses its lanes" in w.run("plan ./kv ci --provider libvirt", PASSED).out
+
+
+def test_a_long_gate_boots_a_kernel(w: World) -> None:
+    """The other faults of the class restore a saved guest."""
+    w.tolerate("power")
+    for suite in "nightly", "release-gate":
+        gate_time(w, f"{suite} --provider libvirt --only '*-power'", boot_ms=3000, setup_ms=9000)
+        assert "vm-reset" in w.last("runs/kv-register-power/*/faults.jsonl").read_text()
 
 
 def first_phases(w: World) -> list[str]:
@@ -94,7 +112,8 @@ def test_no_row_gets_a_disk_that_may_be_damaged(w: World) -> None:
 
 def test_a_killed_gate_loses_no_finding_on_reused_machines(w: World) -> None:
     gate = "gate ./kv --provider libvirt --only '*-@(crash|pause)'"
-    w.keys |= {"bugs": [bug(LOST, "pause") | {"scenario": "kv-register-pause"}], "boot_ms": 5000}
+    w.keys |= {"bugs": [bug(LOST, "pause") | {"scenario": "kv-register-pause"}], "boot_ms": 5000,
+               "lanes": 1}
     for after in range(w.run(gate, VIOLATION).writes - 14, 1000):
         shutil.rmtree(w.home / "runs")
         if w.run(gate, KILLED, VIOLATION, mishap="kill", after=after).status != KILLED:

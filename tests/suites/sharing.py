@@ -247,7 +247,7 @@ def test_ci_has_short_sequences_and_a_walk_that_a_budget_may_drop(w: World) -> N
 
 def test_a_plan_estimates_the_lanes_that_a_gate_chooses(w: World) -> None:
     assert "A gate chooses its lanes" in w.run("plan ./kv nightly", PASSED).out
-    for option in "--lanes 2", "--provider libvirt":
+    for option in "--lanes 2", "--provider kubevirt":
         assert "chooses its lanes" not in w.run(f"plan ./kv nightly {option}", PASSED).out
 
 

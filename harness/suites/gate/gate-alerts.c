@@ -98,7 +98,8 @@ alert_most_lanes(const struct gate *g)
     if (lanes != LANES_AUTO || g->pool.runner->lane_count != LANES_AUTO)
         return lanes != LANES_AUTO ? lanes : g->pool.runner->lane_count;
     lanes_auto_init(&first, NULL, 0);
-    lanes_auto_begin_local(&first);
+    lanes_auto_begin(&first, gate_state_is_on_this_host(g->state) &&
+                                 !gate_state_is_local(g->state));
     return ALERT_LANES_GROWTH * first.allowed;
 }
 

@@ -411,7 +411,7 @@ gate_lane_count(const struct gate *g)
     }
     if (g->options->lanes != GATE_LANES_DEFAULT)
         return g->options->lanes;
-    return g->state->promises.count > 0 && gate_state_is_local(g->state)
+    return g->state->promises.count > 0 && gate_state_is_on_this_host(g->state)
                ? LANES_AUTO
                : 1;
 }
@@ -424,8 +424,8 @@ gate_run_rows(struct gate *g)
 
     g->pool.lanes_wanted = gate_lane_count(g);
     lanes_auto_init(&g->pool.governor, g->dir, budget_overhead_ns(g->state));
-    if (gate_state_is_local(g->state))
-        lanes_auto_begin_local(&g->pool.governor);
+    if (gate_state_is_on_this_host(g->state))
+        lanes_auto_begin(&g->pool.governor, !gate_state_is_local(g->state));
     gate_live_begin(&g->live, g->options->quiet);
     g->live.label = gate_lane_label;
     gate_stop_if_violated(g);

@@ -30,6 +30,7 @@
 /* A lane's needs, before any was measured. */
 #define LANES_ASSUMED_BYTES (INT64_C(2) << 30)
 #define LANES_ASSUMED_CPUS 0.3
+#define LANES_ASSUMED_MACHINE_CPUS 1.5 /* three emulated guests */
 #define LANES_DISK_RESERVE_BYTES (INT64_C(2) << 30)
 /* Runs on remote nodes cost this host too little to show a limit. */
 #define LANES_PER_CPU_MAX 8
@@ -104,12 +105,15 @@ lanes_auto_first(unsigned cpus, int64_t memory_bytes)
 }
 
 void
-lanes_auto_begin_local(struct lanes_auto *l)
+lanes_auto_begin(struct lanes_auto *l, bool machines)
 {
     unsigned cpus = host_cpu_count("");
+    double cost =
+        machines ? LANES_ASSUMED_MACHINE_CPUS / LANES_ASSUMED_CPUS : 1;
 
-    l->local = true;
-    l->allowed = lanes_auto_first(cpus, l->idle_memory_bytes);
+    l->local = !machines;
+    l->allowed =
+        lanes_auto_first((unsigned)(cpus / cost), l->idle_memory_bytes);
     l->spacing_ns =
         (int64_t)((double)l->settle_ns / (LANES_STARTS_PER_CPU * cpus));
     l->pulse_ns = l->since_ns;

@@ -27,7 +27,7 @@ struct lanes_auto {
     bool greedy;
     bool local; /* the nodes descend from this process; greedy implies it */
     unsigned allowed;
-    /* After lanes_auto_begin_local(): the time between starts, the last start,
+    /* After lanes_auto_begin(): the time between starts, the last start,
      * and a meter of the last second. */
     int64_t spacing_ns, admitted_ns, pulse_ns;
     struct host_meter pulse;
@@ -53,8 +53,9 @@ void lanes_auto_init(struct lanes_auto *l, const char *dir, int64_t settle_ns);
 /* Returns the lanes of a typical system on local nodes of an idle host. */
 unsigned lanes_auto_first(unsigned cpus, int64_t memory_bytes);
 
-/* After lanes_auto_init(): allows those lanes, and spaces the starts. */
-void lanes_auto_begin_local(struct lanes_auto *l);
+/* After lanes_auto_init(): allows those lanes, or fewer for virtual machines,
+ * and spaces the starts. */
+void lanes_auto_begin(struct lanes_auto *l, bool machines);
 
 /* Returns whether an allowed lane may start now, and notes that it does. */
 bool lanes_auto_admit(struct lanes_auto *l, unsigned running);

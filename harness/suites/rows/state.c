@@ -116,6 +116,19 @@ gate_state_is_local(const struct gate_state *state)
     return true;
 }
 
+bool
+gate_state_is_on_this_host(const struct gate_state *state)
+{
+    FOR_EACH (row, state->rows) {
+        const struct provider_ops *provider =
+            provider_find(gate_row_target(state, row, NULL).provider ?: "");
+
+        if (provider == NULL || (provider->traits & NODE_RELAYED) != 0)
+            return false;
+    }
+    return true;
+}
+
 struct gate_row *
 gate_state_next(const struct gate_state *state)
 {

@@ -257,6 +257,8 @@ void gate_state_clear_claims(struct gate_state *state);
 
 /* Returns whether no row needs machines. */
 bool gate_state_is_local(const struct gate_state *state);
+/* Returns whether this host carries all nodes, so that its load limits them. */
+bool gate_state_is_on_this_host(const struct gate_state *state);
 
 /* ---- import.c ---- */
 
