@@ -18,6 +18,7 @@
 #include "deployment/order.h"
 #include "deployment/sampler.h"
 #include "devices/datafs/board.h"
+#include "remote/batch.h"
 #include "systems/program/environment.h"
 #include "systems/program/pods.h"
 #include "systems/program/program.h"
@@ -51,9 +52,11 @@ deploy_start_one(void *arg)
 {
     struct deploy_job *job = arg;
 
+    batch_begin(job->node.remote);
     job->result = system_install(&job->node, job->options, &job->err);
     if (job->result == 0)
         job->result = system_start(&job->node, &job->err);
+    job->result = batch_end(job->node.remote, job->result, &job->err);
     return NULL;
 }
 
@@ -62,7 +65,9 @@ deploy_install_one(void *arg)
 {
     struct deploy_job *job = arg;
 
+    batch_begin(job->node.remote);
     job->result = system_install(&job->node, job->options, &job->err);
+    job->result = batch_end(job->node.remote, job->result, &job->err);
     return NULL;
 }
 

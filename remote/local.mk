@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 noinst_LIBRARIES += libordeal-remote.a
 libordeal_remote_a_SOURCES = \
+	%D%/batch.c %D%/batch.h \
 	%D%/copy.c %D%/copy.h \
 	%D%/keys.c %D%/keys.h \
 	%D%/local.c %D%/local.h %D%/local-direct.c \

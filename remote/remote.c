@@ -12,7 +12,7 @@
 
 #include "base/limits.h"
 #include "base/log.h"
-#include "remote/remote.h"
+#include "remote/batch.h"
 
 #define EXEC_ARGUMENT_COUNT_MAX 1024
 #define REMOTE_PATIENCE_MIN_NS (2 * NS_PER_S)
@@ -112,7 +112,7 @@ remote_exec(struct remote *r, const char *const argv[],
         return error_set(err, ERROR_CONFIG,
                          "node '%s': '%s' cannot be a program's name",
                          r->endpoint.node, argv[0]);
-    if (r->ops->exec(r, argv, &o, ret, err) < 0) {
+    if (batch_exec(r, argv, &o, ret, err) < 0) {
         if (r->given_up != NULL && r->given_up())
             error_set(err, ERROR_TRANSIENT, "interrupted");
         return error_wrap(err, "node '%s': exec '%s'", r->endpoint.node,
@@ -155,7 +155,7 @@ remote_put(struct remote *r, const char *local, const char *path, mode_t mode,
 {
     assert(local != NULL && path != NULL && path[0] == '/');
     assert((mode & ~(mode_t)07777) == 0);
-    if (r->ops->put(r, local, path, mode, err) < 0)
+    if (batch_send(r, err) < 0 || r->ops->put(r, local, path, mode, err) < 0)
         return error_wrap(err, "node '%s': put '%s'", r->endpoint.node, path);
     return 0;
 }
@@ -165,7 +165,8 @@ remote_get(struct remote *r, const char *path, const char *local,
            size_t max_bytes, struct error *err)
 {
     assert(local != NULL && path != NULL && path[0] == '/');
-    if (r->ops->get(r, path, local, max_bytes, err) < 0)
+    if (batch_send(r, err) < 0 ||
+        r->ops->get(r, path, local, max_bytes, err) < 0)
         return error_wrap(err, "node '%s': get '%s'", r->endpoint.node, path);
     return 0;
 }

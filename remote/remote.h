@@ -60,6 +60,7 @@ struct remote;
 
 struct remote_ops {
     const char *name;
+    bool distant; /* each call is a round trip, which batch.h saves */
     int (*open)(struct remote *r, int64_t deadline_ns, struct error *err);
     int (*exec)(struct remote *r, const char *const argv[],
                 const struct exec_options *options, struct exec_result *ret,
@@ -80,6 +81,7 @@ struct remote {
     /* Asked from time to time while the node is waited for: true ends the call,
      * as a deadline does.  NULL: never. */
     bool (*given_up)(void);
+    struct remote_batch *batch; /* NULL: none is open */
     void *state;
 };
 

@@ -954,6 +954,7 @@ ssh_get(struct remote *r, const char *path, const char *local, size_t max_bytes,
 
 const struct remote_ops remote_ssh_ops = {
     .name = "ssh",
+    .distant = true,
     .open = ssh_open,
     .exec = ssh_exec,
     .put = ssh_put,

@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "devices/datafs/board.h"
+#include "remote/batch.h"
 #include "remote/local.h"
 #include "systems/service.h"
 
@@ -40,9 +41,13 @@ int
 service_put_text(const struct system_node *n, const char *text,
                  const char *path, struct error *err)
 {
-    CLEANUP_CLOSE int fd = memfd_create("text", MFD_CLOEXEC);
-    CLEANUP_FREE char *local = xasprintf("/proc/self/fd/%d", fd);
+    CLEANUP_CLOSE int fd = -1;
+    CLEANUP_FREE char *local = NULL;
 
+    if (batch_write(n->remote, text, path, 0644, path))
+        return 0;
+    fd = memfd_create("text", MFD_CLOEXEC);
+    local = xasprintf("/proc/self/fd/%d", fd);
     if (fd < 0 || file_write_all(fd, text, strlen(text)) < 0)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "the text of %s",
                            path);
@@ -60,7 +65,16 @@ service_make_dirs(const struct system_node *n, const char *const dirs[],
         assert(count < SERVICE_WORDS_MAX - 1);
         argv[count++] = dirs[i];
     }
-    return remote_run(n->remote, argv, err);
+    return service_step(n, argv, err);
+}
+
+int
+service_step(const struct system_node *n, const char *const argv[],
+             struct error *err)
+{
+    return batch_run(n->remote, argv, NULL, "installing")
+               ? 0
+               : remote_run(n->remote, argv, err);
 }
 
 /* The file system of a local node gets no sync(2), which would flush the host;
@@ -182,6 +196,30 @@ service_split(char *text, const char *argv[], unsigned *count,
     return 0;
 }
 
+/* The node reads the words itself, which saves a round trip. */
+static int
+service_start_distant(const struct system_node *n, const struct service *s,
+                      struct error *err)
+{
+    static const char script[] =
+        "own=$1 first=$2; shift 2\n"
+        "for file in \"$own\" \"$first\"; do\n"
+        "    [ \"$file\" = \"$own\" ] || [ -e \"$file\" ] || continue\n"
+        "    while IFS= read -r word && [ -n \"$word\" ]; do\n"
+        "        set -- \"$@\" \"$word\"\n"
+        "    done <\"$file\" || exit\n"
+        "done\n"
+        "[ ! -e \"$first\" ] || rm \"$first\" || exit\n"
+        "exec svc start \"$@\"\n";
+    const char *const argv[] = {"sh",     "-c",        script,  "start",
+                                s->words, s->new_file, s->name, "--log",
+                                s->log,   "--",        NULL};
+
+    return remote_run(n->remote, argv, err) < 0
+               ? error_wrap(err, "%s: start", s->name)
+               : 0;
+}
+
 int
 service_start(const struct system_node *n, const struct service *s,
               struct error *err)
@@ -193,6 +231,8 @@ service_start(const struct system_node *n, const struct service *s,
     char *first;
 
     exec_result_init(&words);
+    if (n->remote->ops->distant)
+        return service_start_distant(n, s, err);
     if (service_take_words(n, s, &words, err) < 0)
         return error_wrap(err, "%s: start", s->name);
     first = strchr(words.out.data, '\0') + 1;

@@ -38,6 +38,11 @@ int service_add_word(struct buf *out, const char *word, const char *where,
 int service_make_dirs(const struct system_node *n, const char *const dirs[],
                       struct error *err);
 
+/* Runs a program that must succeed.  Like the directories and the small files,
+ * it may wait in a batch (remote/batch.h). */
+int service_step(const struct system_node *n, const char *const argv[],
+                 struct error *err);
+
 /* Makes all files of the node durable. */
 int service_flush(const struct system_node *n, struct error *err);
 

@@ -39,15 +39,31 @@ boot_id(const struct fault_world *w, unsigned node,
     return 0;
 }
 
+struct boot_target {
+    struct fault *fault;
+    unsigned node;
+};
+
+static int
+boot_remember_daemons(void *ctx, struct error *err)
+{
+    const struct boot_target *t = ctx;
+
+    return daemon_remember_node(t->fault, t->node, err);
+}
+
 static int
 boot_remember_node(void *ctx, unsigned node, struct error *err)
 {
     struct fault *f = ctx;
     struct boot_fault *b = f->state;
+    struct guest_process init = {0};
 
-    if (daemon_remember_node(f, node, err) < 0 ||
-        boot_id(f->world, node, b->before[node], err) < 0)
+    if (guest_process_look_and(&f->world->remotes[node], 1, &init,
+                               boot_remember_daemons,
+                               &(struct boot_target){f, node}, err) < 0)
         return -1;
+    snprintf(b->before[node], BOOT_ID_SIZE, "%s", init.boot_id);
     b->daemon.acted[node] = 0;
     for (unsigned i = 0; i < SYSTEM_SERVICES_MAX; i++) {
         struct process_id *id = &b->daemon.before[node][i];

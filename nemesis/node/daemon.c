@@ -228,6 +228,19 @@ daemon_change_knobs(struct fault *f, struct error *err)
 
 /* ---- proofs ---- */
 
+struct daemon_question {
+    const struct daemon *daemon;
+    struct process_id *answer;
+};
+
+static int
+daemon_ask(void *ctx, struct error *err)
+{
+    const struct daemon_question *q = ctx;
+
+    return daemon_look(q->daemon, q->answer, err);
+}
+
 static int
 daemon_prove_node_down(struct fault *f, const struct daemon *d, enum proof *ret,
                        struct error *err)
@@ -241,8 +254,8 @@ daemon_prove_node_down(struct fault *f, const struct daemon *d, enum proof *ret,
         return error_set(
             err, ERROR_ENVIRONMENT,
             "node '%s': its daemon was not checked before the fault", d->label);
-    if (guest_process_look(d->n.remote, before->pid, &look, err) < 0 ||
-        daemon_look(d, &now, err) < 0)
+    if (guest_process_look_and(d->n.remote, before->pid, &look, daemon_ask,
+                               &(struct daemon_question){d, &now}, err) < 0)
         return -1;
     alive = guest_process_is(&look, before);
     rebooted = strcmp(look.boot_id, before->boot_id) != 0;

@@ -16,6 +16,7 @@
 #include "base/json-get.h"
 #include "nemesis/node/fanout.h"
 #include "nemesis/node/guest.h"
+#include "remote/batch.h"
 
 #define GUEST_TIMER_LOG "/run/ordeal/heal.log"
 
@@ -91,9 +92,31 @@ guest_parse_stat(const char *line, struct guest_process *ret)
     return true;
 }
 
+static int
+guest_exec_and(struct remote *r, const char *const argv[],
+               struct exec_result *ret,
+               int (*next)(void *ctx, struct error *err), void *ctx,
+               struct error *err)
+{
+    if (next == NULL)
+        return guest_exec(r, argv, NULL, ret, err);
+    batch_begin(r);
+    if (batch_ask(r, argv, ret))
+        return batch_end(r, next(ctx, err), err);
+    return guest_exec(r, argv, NULL, ret, err) < 0 ? -1 : next(ctx, err);
+}
+
 int
 guest_process_look(struct remote *r, int32_t pid, struct guest_process *ret,
                    struct error *err)
+{
+    return guest_process_look_and(r, pid, ret, NULL, NULL, err);
+}
+
+int
+guest_process_look_and(struct remote *r, int32_t pid, struct guest_process *ret,
+                       int (*next)(void *ctx, struct error *err), void *ctx,
+                       struct error *err)
 {
     CLEANUP(exec_result_release) struct exec_result result;
     struct guest_process look = {0};
@@ -104,7 +127,7 @@ guest_process_look(struct remote *r, int32_t pid, struct guest_process *ret,
     assert(pid > 0);
     snprintf(path, sizeof(path), "/proc/%" PRId32 "/stat", pid);
     exec_result_init(&result);
-    if (guest_exec(r, argv, NULL, &result, err) < 0)
+    if (guest_exec_and(r, argv, &result, next, ctx, err) < 0)
         return -1;
     newline = strchr(result.out.data == NULL ? "" : result.out.data, '\n');
     if (newline == NULL ||

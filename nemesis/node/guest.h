@@ -56,6 +56,12 @@ struct guest_process {
 int guest_process_look(struct remote *r, int32_t pid, struct guest_process *ret,
                        struct error *err);
 
+/* The same in one round trip with the first call that 'next' makes of 'r'. */
+int guest_process_look_and(struct remote *r, int32_t pid,
+                           struct guest_process *ret,
+                           int (*next)(void *ctx, struct error *err), void *ctx,
+                           struct error *err);
+
 /* Whether 'look' shows the very process 'id', alive. */
 bool guest_process_is(const struct guest_process *look,
                       const struct process_id *id);

@@ -150,6 +150,7 @@ remote_link_become(struct remote *r, const char *command, struct error *err)
 /* A remote has no state: the link belongs to the provider. */
 const struct remote_ops remote_link_ops = {
     .name = "ssh",
+    .distant = true,
     .open = remote_link_open,
     .exec = remote_link_exec,
     .put = copy_put,

@@ -11,6 +11,7 @@
 #include "base/secrets/list.h"
 #include "base/text/quote.h"
 #include "base/text/redact.h"
+#include "remote/batch.h"
 #include "systems/compose/compose.h"
 #include "systems/knobs.h"
 #include "systems/own.h"
@@ -408,6 +409,8 @@ environment_put(const struct system_node *n, bool install, struct error *err)
     if (text.truncated)
         return error_key(err, "env", "env: the secrets exceed %u KiB",
                          ENVIRONMENT_SECRETS_BYTES_MAX >> 10);
+    if (batch_run(n->remote, argv, buf_text(&text), "env"))
+        return 0;
     if (remote_exec(n->remote, argv,
                     &(struct exec_options){.input = buf_text(&text),
                                            .input_len = text.len},

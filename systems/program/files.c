@@ -26,6 +26,7 @@
 #include "base/output.h"
 #include "base/process.h"
 #include "base/text/redact.h"
+#include "remote/batch.h"
 #include "systems/program/program.h"
 #include "systems/release.h"
 #include "systems/service.h"
@@ -35,6 +36,9 @@
 #define PROGRAM_OTHER "/data/opt/other_binary"
 #define PROGRAM_PREVIOUS "/data/opt/previous_binary"
 #define PROGRAM_KEY_FILE_BYTES_MAX (1u << 20)
+#define PROGRAM_BATCHED_BYTES_MAX (256u << 10)
+#define PROGRAM_CANNOT_WRITE                                                   \
+    "'files': cannot write '%.80s' (use a path below /data/opt)"
 #define PROGRAM_COPY_TIMEOUT_NS (300 * NS_PER_S)
 #define PROGRAM_COPY_MIB_NS (3 * NS_PER_S) /* emulated machines, busy host */
 
@@ -263,13 +267,31 @@ program_learn_keys(const char *path)
         redact_learn_keys(text, len, &state);
 }
 
+/* Returns whether it is a small text, and has joined a batch. */
+static bool
+program_put_in_batch(const struct system_node *n, const char *from,
+                     const char *dir, const char *to, mode_t mode)
+{
+    const char *const make[] = {"mkdir", "-p", dir, NULL};
+    CLEANUP_FREE char *what = strncmp(to, "/data/", strlen("/data/")) == 0
+                                  ? xstrdup(to)
+                                  : xasprintf(PROGRAM_CANNOT_WRITE, to);
+    size_t len = 0;
+    CLEANUP_FREE char *text =
+        file_read(from, PROGRAM_BATCHED_BYTES_MAX, &len, &(struct error){0});
+
+    return text != NULL && strlen(text) == len &&
+           batch_run(n->remote, make, NULL, what) &&
+           batch_write(n->remote, text, to, mode, what);
+}
+
 static int
 program_put(const struct system_node *n, const char *from, const char *to,
             struct error *err)
 {
     CLEANUP_FREE char *dir =
         xasprintf("%.*s/", (int)(strrchr(to, '/') - to), to);
-    const char *const dirs[] = {dir, NULL};
+    const char *const make[] = {"mkdir", "-p", dir, NULL};
     struct stat st;
 
     if (stat(from, &st) < 0)
@@ -277,7 +299,9 @@ program_put(const struct system_node *n, const char *from, const char *to,
     if (S_ISDIR(st.st_mode))
         return program_send(n, from, to, err);
     program_learn_keys(from);
-    return service_make_dirs(n, dirs, err) < 0
+    if (program_put_in_batch(n, from, dir, to, st.st_mode & 0755))
+        return 0;
+    return remote_run(n->remote, make, err) < 0
                ? -1
                : remote_put(n->remote, from, to, st.st_mode & 0755, err);
 }
@@ -296,10 +320,7 @@ program_put_files(const struct system_node *n, const json_t *params,
             continue;
         return strncmp(to, "/data/", strlen("/data/")) == 0
                    ? -1
-                   : error_wrap(err,
-                                "'files': cannot write '%.80s' (use a path "
-                                "below /data/opt)",
-                                to);
+                   : error_wrap(err, PROGRAM_CANNOT_WRITE, to);
     }
     return 0;
 }
@@ -401,7 +422,7 @@ program_choose(const struct system_node *n, bool other, struct error *err)
                                       : program_binary_place(n->system),
                                 NULL};
 
-    return remote_run(n->remote, argv, err);
+    return service_step(n, argv, err);
 }
 
 /* The executable may be an interpreter: then the program is among its arguments

@@ -24,6 +24,7 @@
 #include "base/program/remembers.h"
 #include "base/text/quantity.h"
 #include "devices/wallclock/wallclock.h"
+#include "remote/batch.h"
 #include "remote/local.h"
 #include "systems/downstream/links.h"
 #include "systems/interlock.h"
@@ -412,9 +413,13 @@ program_restore(const struct system_node *n, struct error *err)
 static int
 program_start(const struct system_node *n, struct error *err)
 {
+    int result;
+
     if (node_set_has(interlock_fenced(n->cluster), n->index))
         return 0;
-    if (program_restore(n, err) < 0 || service_start_selected(n, err) < 0)
+    batch_begin(n->remote);
+    result = program_restore(n, err) < 0 ? -1 : service_start_selected(n, err);
+    if (batch_end(n->remote, result, err) < 0)
         return -1;
     /* Only the first start finds the file, so no fault waits for it. */
     return program_is_main(n) ? program_setup(n, PROGRAM_SETUP_FILE, err) : 0;

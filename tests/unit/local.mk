@@ -29,6 +29,9 @@ UNIT_TESTS += test-log-scan
 test_log_scan_SOURCES = %D%/deployment/logs/test-log-scan.c
 test_log_scan_LDADD = $(ordeal_LDADD)
 EXTRA_DIST += %D%/deployment/logs/crash-reports.txt
+UNIT_TESTS += test-batch
+test_batch_SOURCES = %D%/remote/test-batch.c
+test_batch_LDADD = $(ORDEAL_REMOTE_LIBS)
 UNIT_TESTS += test-remote-ssh
 test_remote_ssh_SOURCES = %D%/remote/test-remote-ssh.c tests/lib/sshd.h \
 	tests/lib/tunnel.h
