@@ -17,8 +17,10 @@
 #include "nodes/runtime-dir.h"
 #include "systems/downstream/links.h"
 #include "systems/program/containers.h"
+#include "systems/program/program.h"
 #include "systems/program/protocol.h"
 #include "systems/program/workers.h"
+#include "vm-images/restore-wire.h"
 
 #define DEPLOYMENT_CONNECT_NS                                                  \
     (120 * NS_PER_S) /* emulated guests, busy host                             \
@@ -75,12 +77,14 @@ deployment_create(struct deployment *d, struct error *err)
 {
     const struct deployment_spec *s = &d->spec;
     uint16_t ports[NODE_PORT_COUNT_MAX + 1];
+    json_auto_t *shared = json_object();
     const struct cluster_spec spec = {
         .node_count = s->node_count,
         .run_id = s->id,
         .runtime_dir = d->runtime_dir,
         .packages = s->system->packages,
         .check_image = libraries_check,
+        .shared = shared,
         .params = s->system->params,
         .ports = ports,
         .port_count = downstream_dialed_ports(s->system, ports),
@@ -103,6 +107,10 @@ deployment_create(struct deployment *d, struct error *err)
     if (deployment_fetch_images(s, params, err) < 0 ||
         runtime_dir_create(s->id, d->runtime_dir, err) < 0)
         return -1;
+    json_object_set_new(shared, GUEST_SHARED_AGENT,
+                        json_string_nocheck(d->harm_path));
+    if ((s->provider->traits & NODE_MACHINE) != 0)
+        program_list_shared(s->system, shared);
     if (s->placed != NULL)
         s->placed(s->placed_ctx);
     if ((s->name != NULL && clusters_claim(d->runtime_dir, s->name, err) < 0) ||

@@ -161,6 +161,14 @@ domain_put_devices(struct buf *out, const struct domain_spec *s)
     else
         domain_put_disk(out, s->data_path, "vdc", "ordeal-data", true);
     buf_release(&root);
+    if (s->shared_path != NULL)
+        domain_put_disk(out, s->shared_path, "vdd", "ordeal-shared", false);
+    if (s->init_socket != NULL) {
+        buf_puts(out, "<channel type='unix'>\n");
+        xml_element(out, "source mode='connect'", "path", s->init_socket);
+        buf_puts(out, "<target type='virtio' name='ordeal.init'/>\n"
+                      "</channel>\n");
+    }
     buf_printf(out,
                "<controller type='usb' model='none'/>\n"
                "<interface type='udp'>\n<mac address='%s'/>\n"

@@ -19,6 +19,8 @@ struct domain_spec {
     unsigned memory_mib, vcpus;
     const char *image_dir, *config_path, *data_path, *console_path;
     const char *data_socket; /* of the platter that serves data_path; or NULL */
+    /* Of a guest that is saved or restored; otherwise NULL. */
+    const char *shared_path, *init_socket;
     uint16_t switch_port, qemu_port; /* the cluster NIC's two ends */
     const struct forward *forwards;  /* host to guest TCP, SSH included */
     unsigned forward_count;

@@ -10,7 +10,9 @@
  *   host: nbdkit with the platter <--unix socket-- QEMU <-- data disk
  *
  * Guests are transient domains: power off destroys one, power on creates it
- * again from the same description, disks and ports.
+ * again from the same description, disks and ports.  Each start restores a
+ * saved guest (saved-guest.h), and a reset starts all on new disks.  Under a
+ * libvirt daemon, or where no guest can be saved, they boot instead.
  *
  * Failure modes: whatever fails in create() tears down all of it, and the
  * error carries the end of the failing guest's console.  destroy() goes on
@@ -38,6 +40,7 @@
 #include "base/own-processes.h"
 #include "base/params.h"
 #include "base/self.h"
+#include "base/signals.h"
 #include "devices/fabric/namespace-port.h"
 #include "devices/fabric/switch.h"
 #include "devices/platter/platter.h"
@@ -51,6 +54,8 @@
 #include "nodes/libvirt-host.h"
 #include "nodes/libvirt-machine.h"
 #include "nodes/runtime-dir.h"
+#include "nodes/saved-guest.h"
+#include "nodes/shared-disk.h"
 #include "remote/keys.h"
 #include "vm-images/image.h"
 
@@ -69,6 +74,7 @@ struct libvirt_node {
     int forward_fds[NODE_FORWARD_COUNT_MAX]; /* hold the forwards' ports */
     unsigned forward_count;
     char *config_path, *data_path;
+    struct saved_node saved;        /* if the cluster restores its guests */
     struct libvirt_machine machine; /* no platter with a foreign libvirt */
 };
 
@@ -87,7 +93,9 @@ struct libvirt {
     struct libvirt_node nodes[NODE_COUNT_MAX];
     struct fabric_switch *fabric;
     struct client_hosts *clients;
-    int64_t boot_ns; /* of all nodes together, in create */
+    bool restores;
+    json_t *shared;  /* the sources of the shared disk */
+    int64_t boot_ns; /* of all nodes together, in create or the last reset */
 };
 
 /* ---- open ---- */
@@ -291,14 +299,15 @@ libvirt_start_fabric(struct libvirt *l, struct error *err)
     return switch_start(l->fabric, err);
 }
 
-static void
-libvirt_describe_node(struct libvirt *l, const struct cluster_spec *spec,
-                      enum accelerator accelerator, unsigned index)
+static struct domain_spec
+libvirt_describe_node(const struct libvirt *l, enum accelerator accelerator,
+                      unsigned index, struct arena *a)
 {
-    struct libvirt_node *n = &l->nodes[index];
+    const struct libvirt_node *n = &l->nodes[index];
     const struct node *node = &l->cluster->nodes[index];
     CLEANUP_FREE char *console = libvirt_console_path(l, index);
-    struct domain_spec d = {
+
+    return (struct domain_spec){
         .architecture = l->architecture,
         .name = n->domain_name,
         .node = node->name,
@@ -310,14 +319,46 @@ libvirt_describe_node(struct libvirt *l, const struct cluster_spec *spec,
         .config_path = n->config_path,
         .data_path = n->data_path,
         .data_socket = n->machine.platter.socket_path,
-        .console_path = console,
+        .console_path = arena_strdup(a, console),
         .switch_port = switch_local_port(l->fabric, index),
         .qemu_port = n->qemu_port,
         .forwards = l->to_nodes.forwards[index],
         .forward_count = l->to_nodes.counts[index],
     };
+}
 
-    n->xml = domain_xml(&d);
+static int
+libvirt_prepare_starts(struct libvirt *l, const struct cluster_spec *spec,
+                       enum accelerator accelerator, struct error *err)
+{
+    CLEANUP(saved_guest_release) struct saved_guest guest = {0};
+    CLEANUP(arena_release) struct arena a = {0};
+    CLEANUP_FREE char *shared = shared_disk_path(l->cluster);
+    const char *dir = l->cluster->runtime_dir;
+    struct domain_spec d = libvirt_describe_node(l, accelerator, 0, &a);
+    struct error why = {0};
+
+    l->restores = l->uri == NULL &&
+                  saved_guest_provide(l->connection.conn, &d, dir,
+                                      spec->given_up, &guest, &why) == 0;
+    if (spec->given_up != NULL && spec->given_up())
+        return error_set(err, ERROR_ENVIRONMENT, "given up");
+    if (l->uri == NULL && !l->restores)
+        log_warning("provider", "no guest was saved: %s, continuing with boots",
+                    why.text);
+    for (unsigned i = 0; i < spec->node_count; i++) {
+        struct libvirt_node *n = &l->nodes[i];
+
+        d = libvirt_describe_node(l, accelerator, i, &a);
+        n->xml = domain_xml(&d);
+        d.shared_path = shared;
+        d.init_socket = arena_printf(&a, "%s/n%u-init.sock", dir, i + 1);
+        if (l->restores && saved_node_prepare(l->connection.conn, &guest, &d,
+                                              &n->saved, err) < 0)
+            return -1;
+    }
+    l->shared = json_deep_copy(spec->shared);
+    return l->restores ? shared_disk_update(l->cluster, l->shared, err) : 0;
 }
 
 /* What attach and recover need of it. */
@@ -371,23 +412,26 @@ libvirt_prepare(struct libvirt *l, const struct cluster_spec *spec,
     for (unsigned i = 0; i < spec->node_count; i++)
         if (libvirt_prepare_node(l, spec, i, err) < 0)
             return -1;
-    if (libvirt_start_fabric(l, err) < 0)
+    if (libvirt_start_fabric(l, err) < 0 || libvirt_write_files(l, err) < 0)
         return -1;
-    for (unsigned i = 0; i < spec->node_count; i++)
-        libvirt_describe_node(l, spec, accelerator, i);
-    return libvirt_write_files(l, err);
+    return libvirt_prepare_starts(l, spec, accelerator, err);
 }
 
 /* ---- starting guests ---- */
 
 static int
-libvirt_start_domain(struct libvirt *l, unsigned index, struct error *err)
+libvirt_start_domain(struct libvirt *l, unsigned index, bool (*given_up)(void),
+                     struct error *err)
 {
     struct libvirt_node *n = &l->nodes[index];
 
-    n->machine.domain = virDomainCreateXML(l->connection.conn, n->xml, 0);
+    n->machine.domain =
+        l->restores
+            ? saved_node_start(l->connection.conn, &n->saved, given_up, err)
+            : virDomainCreateXML(l->connection.conn, n->xml, 0);
     if (n->machine.domain == NULL)
-        return libvirt_fail(err, "starting the virtual machine");
+        return l->restores ? -1
+                           : libvirt_fail(err, "starting the virtual machine");
     CLEANUP_CLOSE int qemu = orphans_open_machine(
         n->machine.name, &n->machine.pid, &(struct error){0});
 
@@ -494,7 +538,7 @@ libvirt_boot_main(void *arg)
     const char *name = b->l->cluster->nodes[b->index].name;
     int64_t start = clock_now_ns(b->clock), running, ready;
 
-    b->rc = libvirt_start_domain(b->l, b->index, &b->err);
+    b->rc = libvirt_start_domain(b->l, b->index, b->given_up, &b->err);
     running = clock_now_ns(b->clock);
     if (b->rc == 0)
         b->rc = libvirt_wait_ssh(b, start + LIBVIRT_BOOT_TIMEOUT_NS, &b->err);
@@ -502,10 +546,11 @@ libvirt_boot_main(void *arg)
         b->rc = libvirt_check_platter(b->l, b->index, &b->err);
     ready = clock_now_ns(b->clock);
     if (b->rc == 0)
-        log_info("provider",
-                 "%s: SSH answers after %.1f s (%.1f s to start QEMU)", name,
-                 (double)(ready - start) / NS_PER_S,
-                 (double)(running - start) / NS_PER_S);
+        log_info("provider", "%s: SSH answers after %.1f s (%.1f s to %s)",
+                 name, (double)(ready - start) / NS_PER_S,
+                 (double)(running - start) / NS_PER_S,
+                 b->l->nodes[b->index].saved.path != NULL ? "restore the guest"
+                                                          : "start QEMU");
     else
         error_wrap(&b->err, "node %s", name);
     return NULL;
@@ -552,6 +597,7 @@ libvirt_release_node(struct libvirt_node *n)
         close(n->forward_fds[i]);
     if (n->domain_name != NULL && n->qemu_fd >= 0)
         close(n->qemu_fd);
+    saved_node_release(&n->saved);
     free(n->xml);
     free(n->domain_name);
     free(n->config_path);
@@ -639,6 +685,7 @@ libvirt_destroy(struct provider *p, struct error *err)
         rc = -1;
     ssh_key_release(&l->key);
     free(TAKE(l->key_path));
+    json_decref(TAKE(l->shared));
     l->created = false;
     if (rc < 0)
         *err = first;
@@ -734,13 +781,31 @@ libvirt_power_on(struct provider *p, unsigned node, struct error *err)
         return 0;
     if (libvirt_stop_domain(&l->nodes[node], err) < 0)
         return -1;
-    return libvirt_start_domain(l, node, err);
+    return libvirt_start_domain(l, node, signals_abandoned, err);
+}
+
+/* A new platter has none of the old one's rules. */
+static int
+libvirt_empty_node(struct libvirt *l, unsigned index, struct error *err)
+{
+    struct libvirt_node *n = &l->nodes[index];
+    CLEANUP_FREE char *console = libvirt_console_path(l, index);
+
+    if (libvirt_power_off(l->provider, index, err) < 0 ||
+        platter_stop(&n->machine.platter, err) < 0)
+        return -1;
+    unlink(console);
+    unlink(n->data_path);
+    if (guest_make_disk(n->data_path, l->size.data_disk_mib, err) < 0)
+        return -1;
+    return libvirt_start_platter(l, index, err);
 }
 
 /* The reports of earlier power cuts go, too. */
 static int
 libvirt_reset(struct provider *p, bool (*cancelled)(void), struct error *err)
 {
+    struct libvirt *l = p->state;
     glob_t found;
 
     if (dir_glob(p->cluster.runtime_dir, "n*-data-cuts/cut-*.txt", &found) ==
@@ -749,7 +814,14 @@ libvirt_reset(struct provider *p, bool (*cancelled)(void), struct error *err)
             unlink(found.gl_pathv[i]);
         globfree(&found);
     }
-    return provider_reset_by_reboot(p, cancelled, err);
+    if (!l->restores)
+        return provider_reset_by_reboot(p, cancelled, err);
+    for (unsigned i = 0; i < p->cluster.node_count; i++)
+        if (libvirt_empty_node(l, i, err) < 0)
+            return error_wrap(err, "node %s", p->cluster.nodes[i].name);
+    if (shared_disk_update(l->cluster, l->shared, err) < 0)
+        return -1;
+    return libvirt_boot_all(l, p->clock, cancelled, err);
 }
 
 static void

@@ -21,6 +21,8 @@ libordeal_provider_a_SOURCES = \
 	%D%/reset.c \
 	%D%/runtime-dir.c %D%/runtime-dir.h \
 	%D%/runtime-lock.c %D%/runtime-lock.h \
+	%D%/saved-cache.c %D%/saved-cache.h \
+	%D%/shared-disk.c %D%/shared-disk.h \
 	%D%/ssh/create.c \
 	%D%/ssh/host.c %D%/ssh/host.h \
 	%D%/ssh/link.c %D%/ssh/link.h \
@@ -32,7 +34,8 @@ libordeal_provider_a_SOURCES = \
 if WITH_LIBVIRT
 libordeal_provider_a_SOURCES += %D%/libvirt.c \
 	%D%/libvirt-connection.c %D%/libvirt-connection.h \
-	%D%/libvirt-machine.c %D%/libvirt-machine.h
+	%D%/libvirt-machine.c %D%/libvirt-machine.h \
+	%D%/saved-guest.c %D%/saved-guest.h
 else
 libordeal_provider_a_SOURCES += %D%/libvirt-absent.c
 endif

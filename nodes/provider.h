@@ -118,6 +118,9 @@ struct cluster_spec {
      * any image will do. */
     int (*check_image)(const json_t *params, const char *dir,
                        struct error *err);
+    /* What nodes may read from one disk, by directory: paths on this host
+     * (shared-disk.h).  NULL: nothing. */
+    const json_t *shared;
     const json_t *params;  /* of the system */
     const uint16_t *ports; /* of each node, besides that of its remote, that
                               are dialed */

@@ -93,6 +93,30 @@ device_rename(int fd, const uint8_t prefix[static 5], const char *name,
                      prefix[4]);
 }
 
+int
+network_set_mac(const uint8_t mac[static 6], struct error *err)
+{
+    CLEANUP_CLOSE int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    struct if_nameindex *list = if_nameindex();
+    int code = ENODEV;
+
+    for (const struct if_nameindex *i = list; i != NULL && i->if_index != 0;
+         i++) {
+        struct ifreq r;
+
+        if (!device_has_prefix(fd, i->if_name, mac))
+            continue;
+        request_init(&r, i->if_name);
+        r.ifr_hwaddr.sa_family = ARPHRD_ETHER;
+        memcpy(r.ifr_hwaddr.sa_data, mac, 6);
+        code = ioctl(fd, SIOCSIFHWADDR, &r) < 0 ? errno : 0;
+    }
+    if (list != NULL)
+        if_freenameindex(list);
+    return code == 0 ? 0
+                     : error_errno(err, ERROR_ENVIRONMENT, code, "MAC address");
+}
+
 static int
 address_apply(int fd, const char *name, const struct guest_address *a,
               struct error *err)

@@ -22,11 +22,14 @@
 
 #include "base/file.h"
 #include "vm-images/init.h"
+#include "vm-images/restore-wire.h"
 
 /* Only a root with Debian packages has it (vm-images/with-packages.sh). */
 #define PACKAGES_FILE "/usr/lib/ordeal/packages"
 
 #define CHANGES_DIR "/data/root"
+#define AGENT_DIR "/run/ordeal-harm" /* agent/harm.h */
+#define AGENT_PROGRAM GUEST_SHARED_DIR "/" GUEST_SHARED_AGENT "/ordeal-harm"
 
 void
 root_mount(const char *source, const char *target, const char *type,
@@ -88,6 +91,19 @@ root_prepare(void)
         run_fill(run);
     mkdir(INIT_RUN_DIR, 0700);
     mkdir("/root/.ssh", 0700);
+}
+
+void
+root_mount_shared(void)
+{
+    char disk[DISK_NAME_MAX];
+
+    if (disk_find("ordeal-shared", 0, disk, &(struct error){0}) < 0)
+        return;
+    mkdir(GUEST_SHARED_DIR, 0755);
+    root_mount(disk, GUEST_SHARED_DIR, "ext4", MS_RDONLY | MS_NODEV, NULL);
+    if (path_exists(AGENT_PROGRAM) && mkdir(AGENT_DIR, 0755) == 0)
+        (void)!symlink(AGENT_PROGRAM, AGENT_DIR "/ordeal-harm");
 }
 
 /* One directory of the root: its changes go below CHANGES_DIR. */

@@ -6,7 +6,8 @@
  * mounts the disk 'ordeal-root' and becomes its /sbin/init.  That mounts the
  * rest, applies the configuration disk, mounts /data, starts the SSH server on
  * mgmt, and then supervises and reaps until a signal asks for the end: SIGTERM
- * and SIGINT reboot, SIGUSR1 and SIGUSR2 power off (busybox's convention).
+ * and SIGINT reboot, SIGUSR1 and SIGUSR2 power off (busybox's convention).  A
+ * guest may be saved and restored before it reads a disk (init-restore.c).
  *
  * Failure modes: without a root disk there is nothing to run: it says so and
  * ends the guest (panic=-1 reboots, the host sees the console).  Without
@@ -357,9 +358,12 @@ static int
 root_run(struct error *err)
 {
     static struct init init;
-    int signal_fd;
+    int signal_fd, port = -1;
 
     root_prepare();
+    if (restore_is_due() && (port = restore_await(err)) < 0)
+        return -1;
+    root_mount_shared();
     signal_fd = signals_open(err);
     if (signal_fd < 0 || supervisor_open(&init.supervisor, SVC_SOCKET,
                                          "/data/log", init_say, err) < 0)
@@ -376,6 +380,8 @@ root_run(struct error *err)
     }
     late_modules_load();
     init_say("ready after %d ms", (int)(now_ns() / NS_PER_MS));
+    if (port >= 0)
+        restore_finish(port);
     supervise(&init, signal_fd);
     return 0;
 }

@@ -44,6 +44,9 @@ void root_prepare(void);
  */
 void root_make_writable(void);
 
+/* Mounts the disk 'ordeal-shared', if the guest has one. */
+void root_mount_shared(void);
+
 /* Ends what lies on the data disk, and then that; NULL-terminated. */
 const char *const *root_unmount_command(void);
 
@@ -65,6 +68,20 @@ int disk_mount_data(const char *path, const char *target, struct error *err);
 /* init-network.c: names, addresses, neighbours, routes; all by ioctl. */
 int network_apply_mgmt(const struct guest_config *config, struct error *err);
 int network_apply_cluster(const struct guest_config *config, struct error *err);
+
+/* Gives the address to the device whose own differs only in the last byte. */
+int network_set_mac(const uint8_t mac[static 6], struct error *err);
+
+/* init-restore.c */
+
+/* Returns whether this guest boots in order to be saved. */
+bool restore_is_due(void);
+
+/* Returns in each restored guest, with its port to the driver, or -1. */
+int restore_await(struct error *err);
+
+/* Tells the driver that the guest is ready, and closes the port. */
+void restore_finish(int port);
 
 /* init-process.c */
 

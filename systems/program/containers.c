@@ -19,6 +19,7 @@
 #include "base/log.h"
 #include "base/self.h"
 #include "base/text/quote.h"
+#include "nodes/shared-disk.h"
 #include "systems/kubelet/pod.h"
 #include "systems/oci/enter.h"
 #include "systems/oci/oci.h"
@@ -143,6 +144,20 @@ containers_fetch(const struct system *s, bool pull, bool (*given_up)(void),
             *ret_mib = mib;
     }
     return 0;
+}
+
+void
+containers_list_shared(const struct system *s, json_t *sources)
+{
+    for (unsigned i = 0; i < s->service_count; i++) {
+        const json_t *keys = program_service_keys(s, &s->services[i]);
+        CLEANUP(oci_release) struct oci_image image = {0};
+
+        if (container_is(keys) &&
+            container_open_image(s, keys, false, NULL, &image,
+                                 &(struct error){0}) == 0)
+            shared_disk_add(sources, "image", image.root);
+    }
 }
 
 /* ---- the settings ---- */
@@ -332,6 +347,9 @@ container_put_tree(struct container *c, struct error *err)
     const char *test[] = {"test", "-e", NULL, NULL};
     struct error absent = {0};
 
+    c->tree = shared_disk_find(c->n->cluster, "image", c->image.root);
+    if (c->tree != NULL)
+        return 0;
     c->tree = local ? xasprintf(NODE_SHARED_DIR "/%s", name)
                     : xasprintf(PROGRAM_SCRIPTS "/trees/%s", name);
     if (local)

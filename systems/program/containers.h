@@ -41,6 +41,9 @@ int container_signal(const char *name);
 int containers_fetch(const struct system *s, bool pull, bool (*given_up)(void),
                      unsigned *ret_mib, struct error *err);
 
+/* For program_list_shared(), after the fetch: those of one role or release. */
+void containers_list_shared(const struct system *s, json_t *sources);
+
 /* Returns the id of an image that needs no pull, or NULL. The caller frees. */
 char *container_image_id(const struct system *s, const char *reference);
 

@@ -6,8 +6,8 @@
  * Happy path: a file is put as it is.  A directory becomes an archive here,
  * which tar takes apart on the node.  "binary" goes to one place, whatever its
  * name is, and commands look for programs there first; nodes that see a
- * directory of this host share one copy.  That place is a link, which an
- * upgrade turns to another release.
+ * directory or a disk of this host share one copy.  That place is a link, which
+ * an upgrade turns to another release.
  */
 #include "config.h"
 
@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -26,7 +27,10 @@
 #include "base/output.h"
 #include "base/process.h"
 #include "base/text/redact.h"
+#include "nodes/shared-disk.h"
 #include "remote/batch.h"
+#include "systems/program/containers.h"
+#include "systems/program/previous.h"
 #include "systems/program/program.h"
 #include "systems/release.h"
 #include "systems/service.h"
@@ -360,6 +364,57 @@ program_share(const struct cluster *c, const char *from, const char *key,
     return shared ? 0 : error_wrap(err, "'%s'", key);
 }
 
+/* The names of all kinds have "binary", by which previous.c finds their use. */
+static const char *
+program_shared_kind(const struct system *s, const char *key)
+{
+    return s->is_previous && strcmp(key, "binary") == 0 ? "previous_binary"
+                                                        : key;
+}
+
+static void
+program_list_release(const struct system *s, json_t *sources)
+{
+    static const char *const keys[] = {"binary", SYSTEM_OTHER_PROGRAM};
+
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
+        const char *given = json_get_string(s->params, keys[i]);
+        CLEANUP_FREE char *from =
+            given == NULL ? NULL : program_file(s->params, given);
+
+        if (from != NULL)
+            shared_disk_add(sources, program_shared_kind(s, keys[i]), from);
+    }
+    containers_list_shared(s, sources);
+}
+
+void
+program_list_shared(const struct system *s, json_t *sources)
+{
+    if (json_object_get(s->params, "client") == NULL)
+        return;
+    for (unsigned i = 0; i < MAX(s->layout.role_count, 1); i++) {
+        const struct system *part = s->parts == NULL ? s : &s->parts[i];
+        CLEANUP(previous_close) struct system previous = previous_open(part);
+
+        program_list_release(part, sources);
+        if (part->releases != NULL)
+            program_list_release(&previous, sources);
+    }
+}
+
+static int
+program_put_on_machine(const struct system_node *n, const char *key,
+                       const char *from, const char *to, struct error *err)
+{
+    CLEANUP_FREE char *shared =
+        shared_disk_find(n->cluster, program_shared_kind(n->system, key), from);
+    const char *const link[] = {"ln", "-sfn", shared, to, NULL};
+
+    return shared == NULL ? program_send(n, from, to, err)
+                          : service_step(n, link, err);
+}
+
 static int
 program_put_version(const struct system_node *n, const json_t *params,
                     const char *key, const char *to, struct error *err)
@@ -384,7 +439,7 @@ program_put_version(const struct system_node *n, const json_t *params,
     if (binary == NULL)
         return 0;
     if (n->cluster->shared_dir[0] == '\0')
-        return program_send(n, from, to, err);
+        return program_put_on_machine(n, key, from, to, err);
     return program_share(n->cluster, from, name, err) < 0
                ? -1
                : remote_run(n->remote, link, err);

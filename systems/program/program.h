@@ -132,6 +132,9 @@ int program_put_files(const struct system_node *n, const json_t *params,
                       struct error *err);
 int program_put_binary(const struct system_node *n, const json_t *params,
                        struct error *err);
+/* Adds the programs and images of a described system to the sources of a shared
+ * disk (nodes/shared-disk.h). */
+void program_list_shared(const struct system *s, json_t *sources);
 bool program_has_binary(const json_t *params);
 const char *program_find_binary(const json_t *params);
 

@@ -35,6 +35,8 @@ state=$(echo "$work"/runs/gates/machines-*/gate.json)
 bundle=$(json "$state" "[r for r in j['rows'] if r['attempts']][0]['attempts'][-1]['bundle']")
 check 'what disks lost in a power cut is in the bundle' \
     sh -c "ls '$bundle'/nodes/n*/cut-1.txt"
+restored() { [ "$(grep -c 'init: restored' "$bundle/nodes/n2/console.log")" -ge 2 ]; }
+check 'a guest is restored at its start and after the cut' restored
 sampled() {
     tail -n 1 "$bundle/nodes/n1/resources.csv" | awk -F, '$4 > 0 && $5 > 0 && $6 > 3 && $7 > 0' | grep .
 }

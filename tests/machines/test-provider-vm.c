@@ -11,10 +11,13 @@
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
+#include <sys/param.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 
 #include "base/arena.h"
+#include "base/collections.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/orphans.h"
@@ -22,7 +25,9 @@
 #include "devices/fabric/switch.h"
 #include "devices/platter/platter.h"
 #include "nodes/cluster.h"
+#include "nodes/machine.h"
 #include "nodes/runtime-dir.h"
+#include "nodes/shared-disk.h"
 #include "nodes/supervise.h"
 #include "tests/lib/host.h"
 #include "tests/lib/tap.h"
@@ -34,6 +39,7 @@ extern char **environ;
 
 static char *image_dir;
 static const char *program;
+static json_t *shared;
 
 struct fixture {
     struct provider provider;
@@ -52,6 +58,7 @@ spec(unsigned node_count)
     return (struct cluster_spec){.node_count = node_count,
                                  .run_id = "e2e-provider",
                                  .runtime_dir = f.dir,
+                                 .shared = shared,
                                  .ports = ports,
                                  .port_count = 1,
                                  .client_host_count = 2};
@@ -515,6 +522,251 @@ test_killed_at_any_moment(void)
     CHECK_OK(runtime_dir_remove(own, &err), &err);
 }
 
+static void
+test_nothing_is_left(void)
+{
+    char dirs[RUNTIME_DIR_COUNT_MAX][RUNTIME_DIR_SIZE];
+    size_t count = runtime_dir_list(dirs, RUNTIME_DIR_COUNT_MAX);
+    int pid, ours = 0;
+
+    for (size_t i = 0; i < count; i++)
+        ours += !runtime_dir_owner(dirs[i], &pid) || pid == getpid();
+    CHECK_INT(ours, 0);
+}
+
+/* ---- saved guests ---- */
+
+static char scratch[] = "/tmp/ordeal-e2e-saved-XXXXXX";
+
+/* Each exchange bounds the clock's error from both sides. */
+static void
+check_clock(unsigned node)
+{
+    const char *serve = "nc -l -p 7100 -e sh -c 'while read -r _; do busybox "
+                        "adjtimex; done' >/dev/null 2>&1 </dev/null & sleep 1";
+    int64_t least_ns = INT64_MIN, most_ns = INT64_MAX;
+    FILE *in;
+    int fd;
+
+    shell(node, serve);
+    fd = dial_node(node, DIAL_FROM_DRIVER).fd;
+    fcntl(fd, F_SETFL, 0);
+    in = fdopen(fd, "r");
+    for (int i = 0; i < 20; i++) {
+        int64_t asked_ns = clock_wall_ns(), ns;
+        long long s = 0, us = -1;
+        char line[128];
+
+        CHECK(write(fd, "\n", 1) == 1);
+        while (us < 0 && fgets(line, sizeof(line), in) != NULL) {
+            sscanf(line, " time.tv_sec: %lld", &s);
+            sscanf(line, " time.tv_usec: %lld", &us);
+        }
+        ns = s * NS_PER_S + us * NS_PER_US;
+        least_ns = MAX(least_ns, ns - clock_wall_ns());
+        most_ns = MIN(most_ns, ns - asked_ns);
+    }
+    fclose(in);
+    printf("# n%u's clock is ahead by %.0f to %.0f ms\n", node + 1,
+           (double)least_ns / NS_PER_MS, (double)most_ns / NS_PER_MS);
+    CHECK(least_ns <= 100 * NS_PER_MS && most_ns >= -100 * NS_PER_MS);
+}
+
+/* Adds what must differ between nodes, or between all lives. */
+static void
+add_traits(unsigned node, bool of_node, struct strings *seen)
+{
+    CLEANUP_FREE char *text = xstrdup(shell(
+        node, of_node ? "sha256sum </run/ordeal/ssh_host_key; cd /sys/class\n"
+                        "cat net/mgmt/address net/cluster/address\n"
+                        "cat dmi/id/product_uuid || hostname"
+                      : "cat /proc/sys/kernel/random/boot_id\n"
+                        "head -c 16 /dev/urandom | sha256sum"));
+    unsigned count = 0;
+    const char *line;
+
+    for (char *rest = text; (line = strsep(&rest, "\n"))[0] != '\0'; count++)
+        CHECK(strings_add(seen, line));
+    CHECK_INT(count, of_node ? 4 : 2);
+}
+
+static bool
+is_restored(unsigned node)
+{
+    CLEANUP_FREE char *console =
+        machine_console(&f.provider, node, NULL, &f.err);
+
+    return console != NULL && strstr(console, "init: restored") != NULL;
+}
+
+static void
+test_restored_guests_differ(void)
+{
+    CLEANUP(strings_release) struct strings seen = {0};
+
+    setup(3);
+    for (unsigned i = 0; i < 3; i++) {
+        CHECK(is_restored(i));
+        add_traits(i, true, &seen);
+        add_traits(i, false, &seen);
+        check_clock(i);
+    }
+    check_wire();
+    check_power();
+    add_traits(1, false, &seen);
+    check_clock(1);
+    teardown();
+}
+
+static void
+put(const char *path, const char *text)
+{
+    CHECK_OK(file_write_atomic(path, text, strlen(text), 0644, &f.err), &f.err);
+}
+
+static void
+reset(void)
+{
+    int64_t start = clock_now_ns(clock_monotonic());
+
+    remote_close(&f.remotes[0]);
+    CHECK_OK(provider_reset(&f.provider, NULL, &f.err), &f.err);
+    printf("# a reset: %.1f s\n",
+           (double)(clock_now_ns(clock_monotonic()) - start) / NS_PER_S);
+}
+
+static void
+test_a_reset_keeps_only_the_shared_disk(void)
+{
+    CLEANUP_FREE char *from = xasprintf("%s/it's a program", scratch);
+    CLEANUP_FREE char *dir = NULL, *cat = NULL, *disk = NULL;
+    struct stat first, second;
+
+    put(from, "one");
+    shared = json_object();
+    shared_disk_add(shared, "binary", from);
+    setup(1);
+    json_decref(TAKE(shared));
+    dir = shared_disk_find(&f.provider.cluster, "binary", from);
+    disk = shared_disk_path(&f.provider.cluster);
+    CHECK(dir != NULL && stat(disk, &first) == 0);
+    cat = xasprintf("cd %s && ! touch x && stat -c %%u * && cat *", dir);
+    CHECK_STR(shell(0, cat), "0\none");
+    shell(0, "touch /data/left /tmp/left; sync; sysctl -w vm.swappiness=7");
+    reset();
+    CHECK_STR(shell(0, "find /data /tmp -name left; sysctl -n vm.swappiness"),
+              "60\n");
+    CHECK(is_restored(0) && stat(disk, &second) == 0);
+    CHECK(memcmp(&first.st_mtim, &second.st_mtim, sizeof(first.st_mtim)) == 0);
+    put(from, "another build");
+    reset();
+    CHECK_STR(shell(0, cat), "0\nanother build");
+    check_reset();
+    CHECK_STR(shell(0, cat), "0\nanother build");
+    CHECK_STR(shell(0, "cat /sys/class/net/cluster/address"),
+              "52:54:00:63:6c:01\n");
+    teardown();
+}
+
+static pid_t
+spawn_self(const char *option)
+{
+    char *argv[] = {(char *)program, (char *)option, NULL};
+    pid_t pid = -1;
+
+    CHECK(posix_spawn(&pid, program, NULL, NULL, argv, environ) == 0);
+    return pid;
+}
+
+static bool
+a_guest_is_being_saved(void *ctx)
+{
+    char dirs[RUNTIME_DIR_COUNT_MAX][RUNTIME_DIR_SIZE];
+    size_t count = runtime_dir_list(dirs, RUNTIME_DIR_COUNT_MAX);
+    int owner;
+
+    for (size_t i = 0; i < count; i++) {
+        CLEANUP_FREE char *path = xasprintf("%s/saving/guest.saved", dirs[i]);
+
+        if (path_exists(path) && runtime_dir_owner(dirs[i], &owner) &&
+            owner == *(pid_t *)ctx)
+            return true;
+    }
+    return false;
+}
+
+static char *
+only_saved_guest(void)
+{
+    char *path = NULL;
+    glob_t found;
+
+    if (dir_glob(scratch, "saved-guests/*", &found) == 0 && found.gl_pathc == 1)
+        path = xstrdup(found.gl_pathv[0]);
+    globfree(&found);
+    return path;
+}
+
+static void
+test_the_cache_mends_itself(void)
+{
+    struct clock *clock = clock_monotonic();
+    CLEANUP_FREE char *path = NULL, *before = NULL, *after = NULL;
+    size_t len = 0, new_len = 0;
+    int status = -1;
+    pid_t pid;
+
+    setenv("ORDEAL_TEST_IMAGE", image_dir, 1);
+    setenv("ORDEAL_CACHE_DIR", scratch, 1);
+    pid = spawn_self("--hold");
+    CHECK(clock_poll(clock, clock_now_ns(clock) + 300 * NS_PER_S, 5 * NS_PER_MS,
+                     a_guest_is_being_saved, &pid));
+    kill(pid, SIGKILL);
+    CHECK(waitpid(pid, NULL, 0) == pid);
+    CHECK(recover_all() > 0);
+    /* Two drivers at once make one guest. */
+    pid = spawn_self("--once");
+    setup(1);
+    CHECK(is_restored(0));
+    CHECK(waitpid(pid, &status, 0) == pid && status == 0);
+    CHECK((path = only_saved_guest()) != NULL);
+    before = file_read(path, SIZE_MAX, &len, &f.err);
+    CHECK(before != NULL && memmem(before, len, "e2e-provider", 12) == NULL &&
+          memmem(before, len, f.dir, strlen(f.dir)) == NULL &&
+          memmem(before, len, f.provider.cluster.nodes[0].endpoint.host_key,
+                 60) == NULL);
+    teardown();
+    before[len / 2] ^= 1;
+    CHECK_OK(file_write_atomic(path, before, len, 0600, &f.err), &f.err);
+    setup(1);
+    CHECK(is_restored(0));
+    teardown();
+    after = file_read(path, SIZE_MAX, &new_len, &f.err);
+    CHECK(after != NULL && (new_len != len || memcmp(before, after, len) != 0));
+}
+
+static int
+saved_main(void *arg)
+{
+    if (mkdtemp(scratch) == NULL)
+        bail_out("no directory");
+    RUN(test_restored_guests_differ);
+    RUN(test_a_reset_keeps_only_the_shared_disk);
+    RUN(test_the_cache_mends_itself);
+    RUN(test_nothing_is_left);
+    dir_remove(scratch, &f.err);
+    return tap_done();
+}
+
+static int
+once_main(void)
+{
+    bool restored = create(1) == 0 && is_restored(0);
+
+    provider_close(&f.provider);
+    return !restored;
+}
+
 static int
 hold_main(void)
 {
@@ -526,18 +778,6 @@ hold_main(void)
     fflush(stdout);
     for (;;)
         pause();
-}
-
-static void
-test_nothing_is_left(void)
-{
-    char dirs[RUNTIME_DIR_COUNT_MAX][RUNTIME_DIR_SIZE];
-    size_t count = runtime_dir_list(dirs, RUNTIME_DIR_COUNT_MAX);
-    int pid, ours = 0;
-
-    for (size_t i = 0; i < count; i++)
-        ours += !runtime_dir_owner(dirs[i], &pid) || pid == getpid();
-    CHECK_INT(ours, 0);
 }
 
 static int
@@ -580,7 +820,9 @@ main(int argc, char **argv)
         bail_out(err.text);
     if (argc > 1 && strcmp(argv[1], "--one") == 0)
         return supervise_main(one_main, NULL);
+    if (argc > 1 && strcmp(argv[1], "--saved") == 0)
+        return supervise_main(saved_main, NULL);
     if (argc > 1)
-        return hold_main();
+        return strcmp(argv[1], "--once") == 0 ? once_main() : hold_main();
     return supervise_main(tests_main, NULL);
 }

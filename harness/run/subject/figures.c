@@ -56,12 +56,20 @@ struct calibration
 calibration_assumed(const struct subject *s)
 {
     bool machines = (s->provider->traits & NODE_MACHINE) != 0;
-    struct calibration c = {.start_ns = (machines ? 10 : 2) * NS_PER_S,
-                            .overhead_ns = (machines ? 30 : 4) * NS_PER_S,
+    /* Machines of this host are restored, and share their programs. */
+    bool distant = (s->provider->traits & NODE_RELAYED) != 0;
+    struct calibration c = {.start_ns = (distant    ? 10
+                                         : machines ? 5
+                                                    : 2) *
+                                        NS_PER_S,
+                            .overhead_ns = (distant    ? 30
+                                            : machines ? 15
+                                                       : 4) *
+                                           NS_PER_S,
                             .throughput = 400};
 
     if (machines && s->provider->host_count == NULL)
-        c.boot_ns = 10 * NS_PER_S;
+        c.boot_ns = (distant ? 10 : 4) * NS_PER_S;
     if (subject_node_count(s) > 1)
         c.failover_ns = CALIBRATION_SCALE_UNSURE_NS;
     calibration_set_scale(s, &c);

@@ -627,6 +627,8 @@ test_libvirt_accepts_the_description(void)
             .config_path = "/c",
             .data_path = "/d",
             .data_socket = "/s",
+            .shared_path = "/p",
+            .init_socket = "/it's",
             .console_path = "/o",
             .switch_port = 1111,
             .qemu_port = 2222,
