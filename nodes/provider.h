@@ -284,8 +284,8 @@ int provider_power_off(struct provider *p, unsigned node, struct error *err);
 int provider_power_on(struct provider *p, unsigned node, struct error *err);
 
 /*
- * Gives every node a new boot, an empty /data and its first address; keys stay.
- * provider_collect() then has nothing from before. Remotes must be opened
+ * Gives every node a clean start, an empty /data and its first address; keys
+ * stay. provider_collect() then has nothing from before. Remotes must be opened
  * again. 'cancelled' may be NULL.
  */
 int provider_reset(struct provider *p, bool (*cancelled)(void),

@@ -3,7 +3,8 @@
  * The reset of machines. The driver leaves the script /data/reset and reboots
  * the guest, whose init runs the script before anything else uses /data. So no
  * process can write while the data are deleted, and the script's absence proves
- * both the reboot and the deletion.
+ * both the reboot and the deletion. Ordeal's own init spares the kernel's boot
+ * where it can (vm-images/init-renew.c).
  */
 #include "config.h"
 

@@ -144,7 +144,7 @@ gateway_apply(int fd, const char *name, struct in_addr gateway,
     address_set(&route.rt_dst, (struct in_addr){.s_addr = 0});
     address_set(&route.rt_genmask, (struct in_addr){.s_addr = 0});
     address_set(&route.rt_gateway, gateway);
-    if (ioctl(fd, SIOCADDRT, &route) < 0)
+    if (ioctl(fd, SIOCADDRT, &route) < 0 && errno != EEXIST)
         return error_errno(err, ERROR_ENVIRONMENT, errno, "%s: gateway", name);
     return 0;
 }

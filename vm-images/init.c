@@ -58,6 +58,7 @@ struct init {
     char ssh_listen[32]; /* "ADDRESS:22", "" without configuration */
     pid_t ssh_pid;       /* 0: does not run */
     int64_t ssh_start_ns;
+    struct renewal renewal;
 };
 
 static int64_t
@@ -270,11 +271,14 @@ static void
 end(struct init *init, int how)
 {
     const char *const sync_all[] = {"/bin/sync", NULL};
+    bool resets = how == RB_AUTOBOOT && path_exists(RESET_SCRIPT);
     struct error err;
 
-    init_say("%s", how == RB_AUTOBOOT ? "reboot" : "power off");
+    init_say("%s", resets               ? "reset"
+                   : how == RB_AUTOBOOT ? "reboot"
+                                        : "power off");
     init->supervisor.ending = true;
-    kill(-1, SIGTERM);
+    kill(-1, resets ? SIGKILL : SIGTERM);
     kill(-1, SIGCONT);
     wait_for_children(init, now_ns() + END_GRACE_NS);
     kill(-1, SIGKILL);
@@ -284,6 +288,8 @@ end(struct init *init, int how)
         init_say("%s, continuing", err.text);
     if (process_await(root_unmount_command(), END_UNMOUNT_NS, &err) < 0)
         init_say("%s, continuing", err.text);
+    else if (resets && !reap(init))
+        renewal_try(&init->renewal);
     reboot(how);
     init_say("reboot: %s", strerror(errno));
     _exit(1);
@@ -360,6 +366,7 @@ root_run(struct error *err)
     static struct init init;
     int signal_fd, port = -1;
 
+    renewal_note_mounts(&init.renewal);
     root_prepare();
     if (restore_is_due() && (port = restore_await(err)) < 0)
         return -1;
@@ -375,6 +382,8 @@ root_run(struct error *err)
     if (config_apply(&init, err) < 0) {
         init_say("%s, continuing", err->text);
     } else {
+        if (port < 0) /* a restored guest is reset by another restore */
+            renewal_note_kernel(&init.renewal);
         script_run(BOOT_SCRIPT, BOOT_SCRIPT_NS);
         ssh_start(&init);
     }

@@ -72,6 +72,22 @@ int network_apply_cluster(const struct guest_config *config, struct error *err);
 /* Gives the address to the device whose own differs only in the last byte. */
 int network_set_mac(const uint8_t mac[static 6], struct error *err);
 
+/* init-renew.c */
+
+/* What a clean guest looks like.  Zeroed, it is not known. */
+struct renewal {
+    char *mounts, *kernel;
+};
+
+/* Call the first before init mounts anything, and the second once it has
+ * configured the guest. */
+void renewal_note_mounts(struct renewal *r);
+void renewal_note_kernel(struct renewal *r);
+
+/* No process is left, and /data is unmounted.  Starts init again if the guest
+ * is provably clean; returns otherwise. */
+void renewal_try(const struct renewal *r);
+
 /* init-restore.c */
 
 /* Returns whether this guest boots in order to be saved. */

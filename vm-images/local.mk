@@ -27,6 +27,7 @@ pkglibexec_PROGRAMS += %D%/ordeal-init %D%/ordeal-svc %D%/ordeal-node \
 	%D%/init-modules.c \
 	%D%/init-network.c \
 	%D%/init-process.c \
+	%D%/init-renew.c \
 	%D%/init-restore.c %D%/restore-wire.h \
 	%D%/init-root.c \
 	$(SUPERVISOR) \

@@ -668,6 +668,43 @@ test_a_reset_keeps_only_the_shared_disk(void)
     teardown();
 }
 
+/* As on KubeVirt. Returns whether the kernel has booted for it. */
+static bool
+reset_from_inside(const char *dirt)
+{
+    const char *boot_id = "cat /proc/sys/kernel/random/boot_id";
+    CLEANUP_FREE char *before = xstrdup(shell(0, boot_id));
+    CLEANUP_FREE char *console = NULL;
+    const char *why;
+
+    CHECK_STR(shell(0, dirt), "dirty\n");
+    remote_close(&f.remotes[0]);
+    CHECK_OK(provider_reset_by_reboot(&f.provider, NULL, &f.err), &f.err);
+    console = machine_console(&f.provider, 0, NULL, &f.err);
+    if (console != NULL && (why = strstr(console, "needs a reboot")) != NULL)
+        printf("# %.*s\n", (int)strcspn(why, "\r\n"), why);
+    CHECK_STR(shell(0, "find /data /tmp /run /root /dev/shm -name left\n"
+                       "pidof sleep; nft list ruleset; hostname\n"
+                       "sysctl -n vm.swappiness; date +%Y | grep -x 2001; :"),
+              "n1\n60\n");
+    return strcmp(before, shell(0, boot_id)) != 0;
+}
+
+static void
+test_a_guest_reboots_only_if_its_kernel_has_changed(void)
+{
+    setup(1);
+    check_reset(); /* a restored guest has noted nothing */
+    CHECK(!reset_from_inside(
+        "set -e; mkdir /tmp/m; mount -t tmpfs m /tmp/m\n"
+        "for d in /data /tmp /run /root /dev/shm; do : >$d/left; done\n"
+        "svc start s -- sleep 600 >/dev/null; nft add table inet left\n"
+        "date -s 2001-01-01 >/dev/null; echo dirty"));
+    CHECK(!reset_from_inside("echo dirty"));
+    CHECK(reset_from_inside("sysctl -qw vm.swappiness=7 && echo dirty"));
+    teardown();
+}
+
 static pid_t
 spawn_self(const char *option)
 {
@@ -752,6 +789,7 @@ saved_main(void *arg)
         bail_out("no directory");
     RUN(test_restored_guests_differ);
     RUN(test_a_reset_keeps_only_the_shared_disk);
+    RUN(test_a_guest_reboots_only_if_its_kernel_has_changed);
     RUN(test_the_cache_mends_itself);
     RUN(test_nothing_is_left);
     dir_remove(scratch, &f.err);
