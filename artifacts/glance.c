@@ -102,29 +102,54 @@ glance_put_violated(struct buf *out, const struct workload_result *r,
         buf_printf(out, "%s\n", cut);
 }
 
+static void
+glance_put_anomaly(struct buf *out, const struct workload_result *r,
+                   const struct property_info *info, size_t width)
+{
+    size_t start = out->len;
+
+    buf_printf(out, "  %-19s  ", property_subject(info->text));
+    if (glance_find(r, info->id, PROPERTY_VIOLATED) != NULL)
+        buf_puts(out, "FOUND");
+    else if (glance_find(r, info->id, PROPERTY_UNKNOWN) != NULL)
+        buf_puts(out, "undecided");
+    else if (glance_find(r, info->id, PROPERTY_HELD) != NULL)
+        glance_put_evidence(out, r, info, width - MIN(width, out->len - start));
+    else if (result_property(r, info->id) != NULL)
+        buf_puts(out, "not tested");
+    else
+        buf_puts(out, "not applicable");
+    buf_puts(out, "\n");
+}
+
 void
 glance_put_anomalies(struct buf *out, const struct workload_result *r,
                      size_t width)
 {
-    for (size_t i = 0; i < ARRAY_LEN(glance_leading); i++) {
-        const struct property_info *info = property_info(glance_leading[i]);
-        size_t start = out->len;
-
-        buf_printf(out, "  %-19s  ", property_subject(info->text));
-        if (glance_find(r, info->id, PROPERTY_VIOLATED) != NULL)
-            buf_puts(out, "FOUND");
-        else if (glance_find(r, info->id, PROPERTY_UNKNOWN) != NULL)
-            buf_puts(out, "undecided");
-        else if (glance_find(r, info->id, PROPERTY_HELD) != NULL)
-            glance_put_evidence(out, r, info,
-                                width - MIN(width, out->len - start));
-        else if (result_property(r, info->id) != NULL)
-            buf_puts(out, "not tested");
-        else
-            buf_puts(out, "not applicable");
-        buf_puts(out, "\n");
-    }
+    for (size_t i = 0; i < ARRAY_LEN(glance_leading); i++)
+        glance_put_anomaly(out, r, property_info(glance_leading[i]), width);
     glance_put_violated(out, r, width);
+}
+
+void
+glance_put_ranked(struct buf *out, const struct workload_result *r,
+                  size_t width)
+{
+    CLEANUP(strings_release) struct strings seen = {0};
+
+    FOR_EACH (p, r->properties)
+        if (p->state == PROPERTY_VIOLATED && p->text != NULL &&
+            !glance_is_leading(p) && strings_add(&seen, p->text))
+            buf_printf(out, "  %-19s  FOUND\n", property_subject(p->text));
+    for (int rank = 0; rank < 3; rank++)
+        for (size_t i = 0; i < ARRAY_LEN(glance_leading); i++) {
+            const struct property_info *info = property_info(glance_leading[i]);
+
+            if (rank == (glance_find(r, info->id, PROPERTY_VIOLATED) != NULL ? 0
+                         : result_property(r, info->id) != NULL              ? 1
+                                                                : 2))
+                glance_put_anomaly(out, r, info, width);
+        }
 }
 
 static void

@@ -20,6 +20,10 @@
 /* Appends those three lines, and one for the other violated properties. */
 void glance_put_anomalies(struct buf *out, const struct workload_result *r,
                           size_t width);
+/* The same for a file: what was found comes first, and what does not apply
+ * last. */
+void glance_put_ranked(struct buf *out, const struct workload_result *r,
+                       size_t width);
 /* Appends the line "held". 'indent' is the width of its label. */
 void glance_put_others(struct buf *out, const struct workload_result *r,
                        size_t width, int indent);

@@ -258,8 +258,8 @@ held_report_checks(struct doc *parent, const json_t *properties)
     if (json_array_size(properties) == 0)
         return;
     r = held_load(properties);
-    glance_put_anomalies(&doc_mark(lines, NULL, "checks")->text, r,
-                         HELD_PAGE_COLUMNS);
+    glance_put_ranked(&doc_mark(lines, NULL, "checks")->text, r,
+                      HELD_PAGE_COLUMNS);
 }
 
 void
@@ -365,7 +365,9 @@ held_add_row(struct doc *table, const json_t *item)
     doc_add(doc_cell(row, NULL), DOC_TAG, "%s", json_get_text(item, "state"));
     doc_cell(row, "%" PRId64, json_get_int(item, "opportunities"));
     counts = doc_buf(row, DOC_CELL);
-    json_object_foreach (faults, name, count)
+    /* Only the runs that passed have counted them. */
+    json_object_foreach (json_get_is(item, "state", "violated") ? NULL : faults,
+                         name, count)
         buf_printf(counts, "%s%s %" PRId64, counts->len == 0 ? "" : ", ",
                    string_is(name, PROPERTY_NO_FAULT) ? "no fault" : name,
                    json_get_int(faults, name));

@@ -25,6 +25,7 @@ libordeal_artifacts_a_SOURCES = \
 	%D%/page/excerpt.c \
 	%D%/page/fault-moments.c \
 	%D%/page/figures.c %D%/page/figures.h \
+	%D%/page/history.c \
 	%D%/page/html.c %D%/page/html.h \
 	%D%/page/ladder.c %D%/page/ladder.h \
 	%D%/page/logs.c \
@@ -62,7 +63,7 @@ ORDEAL_ARTIFACTS_LIBS = libordeal-artifacts.a $(ORDEAL_FUNCTIONS_LIBS) \
 
 # What the report's page brings along, as strings.
 PAGE_PARTS = %D%/page/page.css %D%/page/page.js %D%/page/timeline.js \
-	%D%/page/resources.js \
+	%D%/page/resources.js %D%/page/commands.js %D%/page/history.js \
 	%D%/page/overview.js %D%/page/run.js \
 	%D%/page/cycle.js %D%/page/uPlot.iife.js %D%/page/uPlot.min.css
 EXTRA_DIST += $(PAGE_PARTS) %D%/page/uPlot.LICENSE

@@ -178,3 +178,11 @@ counts_release(struct counts *c)
 {
     dict_release(&c->dict);
 }
+
+void
+texts_release(struct texts *all)
+{
+    FOR_EACH (one, *all)
+        free(one->text);
+    dict_release(&all->dict);
+}

@@ -128,6 +128,8 @@ struct texts {
     DICT_OF(struct named_text);
 };
 
+void texts_release(struct texts *all);
+
 struct named_count {
     const char *name;
     int64_t value;

@@ -166,5 +166,10 @@ int history_export_jsonl(const char *path, FILE *out, struct error *err);
 int history_import_jsonl(const char *jsonl_path, const char *path,
                          struct error *err);
 json_t *event_to_json(const struct event *e); /* new reference */
+/* Appends the event for people. 'since_ns' is its time in the run, and 'key'
+ * that of its request, or NULL. */
+struct buf;
+void event_put_line(struct buf *line, const struct event *e, int64_t since_ns,
+                    const char *key);
 
 #endif

@@ -23,6 +23,7 @@ libordeal_base_a_SOURCES = \
 	%D%/hash.h %D%/heap.h \
 	%D%/history/format.c %D%/history-format.h \
 	%D%/history/json.c \
+	%D%/history/line.c \
 	%D%/history/reader.c \
 	%D%/history/writer.c \
 	%D%/history.h \

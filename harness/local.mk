@@ -102,6 +102,7 @@ libordeal_driver_a_SOURCES = \
 	%D%/suites/ledger/gaps.c %D%/suites/ledger/gaps.h \
 	%D%/suites/ledger/groups.c %D%/suites/ledger/groups.h \
 	%D%/suites/ledger/kinship.c %D%/suites/ledger/kinship.h \
+	%D%/suites/ledger/symptoms.c %D%/suites/ledger/symptoms.h \
 	%D%/suites/ledger/known-load.c \
 	%D%/suites/ledger/known.c %D%/suites/ledger/known.h \
 	%D%/suites/ledger/ledger.c %D%/suites/ledger/ledger.h \

@@ -8,6 +8,7 @@
 #include "artifacts/doc/writer.h"
 #include "artifacts/page/page.h"
 #include "base/file.h"
+#include "base/output.h"
 #include "base/paths.h"
 #include "base/text/quote.h"
 #include "base/text/utf8.h"
@@ -123,6 +124,57 @@ doc_sentence(struct doc *root, const char *text, bool optional)
                    text[len] != '\0'                 ? " ..."
                    : len > 0 && text[len - 1] == '.' ? ""
                                                      : ".");
+}
+
+struct doc *
+doc_path(struct doc *command, const char *path)
+{
+    CLEANUP_FREE char *near = path_from(".", path);
+    struct doc *d = doc_add(command, DOC_PATH, NULL);
+
+    text_shell_word(&d->text, near);
+    string_set(&d->target, path);
+    return d;
+}
+
+void
+doc_output(struct doc *command, const char *dir)
+{
+    CLEANUP_FREE char *usual = realpath(output_directory(NULL), NULL);
+    CLEANUP_FREE char *own = realpath(dir, NULL);
+
+    doc_path(doc_only(doc_add(command, DOC_PLAIN, " --output "),
+                      string_is(usual, own) ? DOC_PAGE : DOC_ALL),
+             dir);
+}
+
+void
+doc_output_of(struct doc *command, const char *campaign)
+{
+    CLEANUP_FREE char *above = xasprintf("%s/..", campaign);
+    CLEANUP_FREE char *kind = realpath(above, NULL);
+    CLEANUP_FREE char *output = xasprintf("%s/..", above);
+
+    if (kind != NULL && (string_is(basename(kind), "gates") ||
+                         string_is(basename(kind), "hunts")))
+        doc_output(command, output);
+}
+
+void
+doc_fold_rest(struct doc *section, const char *title)
+{
+    CLEANUP(doc_list_release)
+    struct doc_list shown = doc_blocks(section, DOC_PAGE);
+    size_t first = 0;
+    struct doc *fold;
+
+    if (shown.count < 2)
+        return;
+    while (section->parts.items[first] != shown.items[1])
+        first++;
+    fold = doc_add(section, DOC_FOLD, "%s", title);
+    while (section->parts.items[first] != fold)
+        LIST_ADD(fold->parts, list_remove(&section->parts.list, first));
 }
 
 static bool
@@ -327,6 +379,8 @@ doc_url(const struct doc *link, const struct doc_place *place)
     const char *to = link->target;
     CLEANUP_FREE char *path = NULL;
 
+    if (link->kind == DOC_PATH)
+        return NULL;
     if (to != NULL && doc_is_url(to)) {
         text_url(&url, to, ":/?#&=%+@,;!$");
     } else if (to != NULL) {

@@ -45,6 +45,7 @@ enum doc_kind {
     DOC_CODE,
     DOC_COMMAND, /* one line that works when pasted in the project's folder */
     DOC_TAG,     /* a state in a word or two, which pages colour */
+    DOC_PATH,    /* in a command: a file that moves with the report */
     DOC_LINK,
 };
 
@@ -66,7 +67,7 @@ struct doc {
     struct buf text;
     LIST_OF(struct doc) parts;
     char *label;
-    char *target;  /* of a link: a file, an http(s) URL, or NULL: this page */
+    char *target;  /* a file; of a link also a URL, or NULL: this page */
     char *anchor;  /* of a link: an id in its target, or NULL */
     bool is_right; /* a cell of the first row: its column has numbers */
     /* Pages only; each may be NULL. */
@@ -98,6 +99,16 @@ struct doc *doc_link(struct doc *parent, const char *target, const char *fmt,
  * its span. A screen shows it whole, so a long text is cut; an optional one,
  * only if all else fits. */
 struct doc *doc_sentence(struct doc *root, const char *text, bool optional);
+/* Appends a path to a command. A page replaces it by the file's present place,
+ * so that the command also works in a copy. */
+struct doc *doc_path(struct doc *command, const char *path);
+/* Appends " --output DIR" to a command. Only a page needs it for the default.
+ */
+void doc_output(struct doc *command, const char *dir);
+/* The same for the output directory of a gate or hunt, if that lies in one. */
+void doc_output_of(struct doc *command, const char *campaign);
+/* Moves all blocks but the first one that files show into a fold. */
+void doc_fold_rest(struct doc *section, const char *title);
 /* Appends a text from a user, which is a link if it is an http(s) URL. */
 void doc_web_link(struct doc *parent, const char *text);
 /* Appends a link to each of these files that 'dir' has. */
@@ -142,7 +153,7 @@ void doc_write_markdown(struct buf *out, const struct doc *root,
 /* Writes what belongs into <main>. */
 void doc_write_html(struct buf *out, const struct doc *root,
                     const struct doc_place *place);
-/* Writes a whole page, which has its style inside and runs no script. */
+/* Writes a whole page, which needs no other file. */
 void doc_write_page(struct buf *out, const struct doc *root,
                     const struct doc_place *place);
 

@@ -7,7 +7,12 @@
 
 #include "artifacts/doc/writer.h"
 #include "artifacts/page/html.h"
+#include "base/paths.h"
 #include "base/text/quote.h"
+
+/* commands.js gives it its effect, and page.css its word. */
+#define HTML_COPY                                                              \
+    "<button class=\"copy\" aria-label=\"copy the command\"></button>"
 
 struct html_writer {
     struct buf *out;
@@ -54,6 +59,28 @@ html_put_element(struct html_writer *w, const char *tag, const struct doc *d,
     buf_printf(w->out, "</%s>", tag);
 }
 
+/* A server knows where the file is. A page on disk leaves that to its script.
+ */
+static void
+html_put_path(struct html_writer *w, const struct doc *span)
+{
+    const char *dir = w->place->dir;
+    CLEANUP_FREE char *path = dir == NULL ? realpath(span->target, NULL)
+                                          : path_between(dir, span->target);
+    CLEANUP(buf_release) struct buf word = {.max = DOC_BYTES_MAX};
+
+    if (path == NULL) {
+        html_put_line(w, span);
+    } else if (dir == NULL) {
+        text_shell_word(&word, path);
+        text_xml(w->out, buf_text(&word));
+    } else {
+        text_url(&word, path, "/");
+        html_put(w->out, "<span data-path=\"", buf_text(&word), "\">");
+        html_put(w->out, "", buf_text(&span->text), "</span>");
+    }
+}
+
 static void
 html_put_span(struct html_writer *w, const struct doc *span)
 {
@@ -71,12 +98,15 @@ html_put_span(struct html_writer *w, const struct doc *span)
         html_put(w->out, " href=\"", url, "\">");
         html_put_line(w, span);
         buf_puts(w->out, "</a>");
+    } else if (span->kind == DOC_PATH) {
+        html_put_path(w, span);
     } else if (span->kind == DOC_TAG) {
         class = xasprintf("tag %s", buf_text(&span->text));
         html_put_element(w, "span", span, class);
     } else if (elements[span->kind].tag != NULL) {
         html_put_element(w, elements[span->kind].tag, span,
                          elements[span->kind].class);
+        buf_puts(w->out, span->kind == DOC_COMMAND ? HTML_COPY : "");
     } else if (span->id != NULL || span->class != NULL) {
         html_put_element(w, "span", span, NULL);
     } else {
@@ -167,6 +197,7 @@ html_put_block(struct html_writer *w, const struct doc *d)
     case DOC_LINES:
         html_open(w->out, "pre", d, NULL);
         html_put(w->out, " tabindex=\"0\">", buf_text(&d->text), "</pre>");
+        buf_puts(w->out, string_is(d->class, "command") ? HTML_COPY : "");
         break;
     case DOC_TABLE:
         html_put_table(w, d);

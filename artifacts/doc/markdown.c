@@ -80,6 +80,20 @@ markdown_begin(struct markdown *m, bool is_item)
 }
 
 static void
+markdown_put_cell(struct markdown *m, const struct doc *cell)
+{
+    CLEANUP(doc_list_release)
+    struct doc_list blocks = doc_blocks(cell, DOC_MARKDOWN);
+    size_t start = m->out->len;
+
+    markdown_put_line(m, cell);
+    FOR_EACH (block, blocks) {
+        buf_puts(m->out, m->out->len > start ? "<br>" : "");
+        markdown_put_line(m, block);
+    }
+}
+
+static void
 markdown_put_table(struct markdown *m, const struct doc *table)
 {
     CLEANUP(doc_grid_release) struct doc_grid g = doc_grid(table, DOC_MARKDOWN);
@@ -90,7 +104,7 @@ markdown_put_table(struct markdown *m, const struct doc *table)
         buf_printf(m->out, "%*s|", r == 0 ? 0 : m->margin, "");
         for (size_t c = 0; c < g.columns; c++) {
             buf_puts(m->out, " ");
-            markdown_put_line(m, g.cells[r * g.columns + c]);
+            markdown_put_cell(m, g.cells[r * g.columns + c]);
             buf_puts(m->out, " |");
         }
         if (r == 0)

@@ -270,6 +270,7 @@ hunt_draw_coverage(const json_t *hunt, struct buf *out)
 /* ---- the timeline of a finding ---- */
 
 struct finding_timeline {
+    double now_s; /* of a run that has not ended, or 0 */
     const json_t *diagnosis;
     const json_t *proof; /* has the time and the node of the mark */
     LIST_OF(const struct bundle_fault) faults;
@@ -358,11 +359,13 @@ timeline_draw_node(struct buf *out, const struct finding_timeline *t,
                 t->axis.width - PICTURE_MARGIN - PICTURE_LEFT, "lane", node);
     FOR_EACH (fault, t->faults) {
         const char *name = fault->fault;
-        double x = axis_x(t->axis, timeline_began_s(fault));
+        double began_x = axis_x(t->axis, timeline_began_s(fault));
+        double x = axis_x(
+            t->axis, MIN((double)fault->injected_ns.value / 1e9, t->axis.to_s));
         double end_x =
             axis_x(t->axis, fault->healed_ns.present
                                 ? (double)fault->healed_ns.value / 1e9
-                                : t->axis.to_s);
+                                : t->now_s ?: t->axis.to_s);
         double width = 8 + PICTURE_LETTER * (double)strlen(name);
         double name_x = end_x - x >= width ? x : end_x;
         bool blamed = diagnosis_lists_fault(t->diagnosis, fault);
@@ -372,10 +375,15 @@ timeline_draw_node(struct buf *out, const struct finding_timeline *t,
             continue;
         if (name_x + width > t->axis.width)
             name_x = x - width;
-        while (free_x[row] > MIN(x, name_x))
+        while (free_x[row] > MIN(began_x, name_x))
             row++;
         free_x[row] = MAX(end_x, name_x + width);
         rows = MAX(rows, row + 1);
+        if (x > began_x)
+            buf_printf(
+                out,
+                "<path class=\"injecting\" d=\"M%.1f %.1fv8m0 -4H%.1f\"/>\n",
+                began_x, y + row * PICTURE_ROW + 8, x);
         picture_bar(out, x, y + row * PICTURE_ROW, end_x - x,
                     blamed ? "blamed" : "fault", name);
         picture_text(out, name_x + 4, y + row * PICTURE_ROW, "start", "", name);
@@ -414,10 +422,14 @@ timeline_draw(struct buf *out, struct finding_timeline *t, int width)
     axis_draw(out, t->axis, y);
     buf_puts(out, buf_text(&lanes));
     timeline_draw_violation(out, t, y);
+    if (t->now_s > 0) {
+        picture_line(out, axis_x(t->axis, t->now_s), y, "now");
+        picture_text(out, axis_x(t->axis, t->now_s), 0, "end", "axis", "now");
+    }
     buf_puts(out, PICTURE_END);
 }
 
-/* The page runs no script, so its style chooses between two widths. */
+/* The page's style chooses between two widths. */
 void
 picture_draw_finding(const struct manifest *manifest, const char *signature,
                      const char *checker, const char *caption, struct buf *out)
@@ -441,6 +453,31 @@ picture_draw_finding(const struct manifest *manifest, const char *signature,
                    json_array_size(json_object_get(t.diagnosis, "faults")) > 0
                        ? " Faults within the witness have a bold border."
                        : "");
+    }
+    list_release(&t.faults.list);
+    strings_release(&t.nodes);
+}
+
+void
+picture_draw_live(const struct bundle_faults *faults,
+                  const struct strings *nodes, double now_s, double end_s,
+                  struct buf *out)
+{
+    struct finding_timeline t = {.now_s = now_s, .axis.to_s = MAX(end_s, 1)};
+
+    strings_add_all(&t.nodes, nodes);
+    FOR_EACH (fault, *faults) {
+        if (!fault->injected_ns.present)
+            continue;
+        LIST_ADD(t.faults, fault);
+        strings_add_all(&t.nodes, &fault->nodes);
+        if (t.faults.count > TIMELINE_FAULTS_MAX)
+            t.axis.from_s = timeline_began_s(list_remove(&t.faults.list, 0));
+    }
+    list_sort(&t.nodes.list, timeline_compare_nodes);
+    if (t.nodes.count > 0 && t.axis.from_s < t.axis.to_s) {
+        timeline_draw(out, &t, PICTURE_WIDTH);
+        timeline_draw(out, &t, PICTURE_PHONE_WIDTH);
     }
     list_release(&t.faults.list);
     strings_release(&t.nodes);

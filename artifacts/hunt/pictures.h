@@ -19,5 +19,9 @@ void hunt_draw_coverage(const json_t *hunt, struct buf *out);
 void picture_draw_finding(const struct manifest *manifest,
                           const char *signature, const char *checker,
                           const char *caption, struct buf *out);
+/* Draws the faults that a run has had so far. */
+void picture_draw_live(const struct bundle_faults *faults,
+                       const struct strings *nodes, double now_s, double end_s,
+                       struct buf *out);
 
 #endif

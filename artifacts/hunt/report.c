@@ -48,6 +48,24 @@ hunt_report_link_files(struct doc *parent, const char *bundle)
     doc_link_files(parent, bundle, names, ARRAY_LEN(names));
 }
 
+void
+hunt_report_list_witnesses(const json_t *hunt, const char *dir,
+                           struct texts *bundles)
+{
+    const json_t *finding, *one;
+    size_t i, k;
+
+    json_array_foreach (json_object_get(hunt, "findings"), i, finding) {
+        CLEANUP_FREE char *bundle = hunt_report_bundle(dir, finding);
+        CLEANUP(manifest_release) struct manifest m = manifest_load(bundle);
+
+        json_array_foreach (m.analysis.findings, k, one)
+            if (DICT_GET(*bundles, json_get_text(one, "signature")) == NULL)
+                DICT_PUT(*bundles, json_get_text(one, "signature"))->text =
+                    xstrdup(bundle);
+    }
+}
+
 const json_t *
 hunt_report_lead(const json_t *hunt)
 {
@@ -70,7 +88,6 @@ hunt_add_finding(struct doc *parent, const json_t *hunt, const json_t *finding,
     bool leads = finding == hunt_report_lead(hunt);
     CLEANUP_FREE char *id = xasprintf("finding-%" PRId64, number);
     CLEANUP_FREE char *bundle = hunt_report_bundle(dir, finding);
-    CLEANUP_FREE char *page = xasprintf("%s/" PAGE_FILE, bundle ?: "");
     CLEANUP(manifest_release) struct manifest manifest = manifest_load(bundle);
     struct doc *card = doc_add(parent, DOC_CARD, "%sfinding %" PRId64 ": %s",
                                known != NULL ? "known " : "", number,
@@ -85,10 +102,18 @@ hunt_add_finding(struct doc *parent, const json_t *hunt, const json_t *finding,
              leads ? DOC_FILES : DOC_DETAIL);
     hunt_report_add_steps(card, finding, dir);
     hunt_report_add_facts(card, hunt, finding);
-    doc_link(doc_only(doc_fact(card, "bundle", NULL), DOC_DETAIL), page, "%s",
-             bundle ?: "");
+    if (bundle != NULL)
+        buf_puts(&page_link_witness(
+                      doc_only(doc_fact(card, "bundle", NULL), DOC_DETAIL),
+                      bundle, json_get_text(finding, "lead"))
+                      ->text,
+                 bundle);
     hunt_report_link_files(doc_only(doc_fact(card, "files", NULL), DOC_FILES),
                            bundle);
+    if (json_get_string(finding, "scenario") != NULL)
+        doc_link_files(doc_only(doc_fact(card, "to repeat it", NULL), DOC_PAGE),
+                       dir, &(const char *){json_get_text(finding, "scenario")},
+                       1);
     for (size_t i = first; !leads && i < card->parts.count; i++)
         doc_only(card->parts.items[i], known != NULL ? DOC_FILES : DOC_DETAIL);
     picture_draw_finding(
@@ -185,11 +210,13 @@ hunt_add_opening(struct doc *root, const json_t *hunt, const char *dir)
                json_get_text(hunt, "provider"));
     caveats_put_knobs(line, hunt, " and ", NULL);
     buf_printf(line, "; Ordeal %s", json_get_text(hunt, "version"));
+    if (json_get_string(json_object_get(hunt, "record"), "commit") != NULL)
+        buf_printf(line, "; commit %.12s",
+                   json_get_text(json_object_get(hunt, "record"), "commit"));
     if (string_is(status, "interrupted"))
-        text_shell_word(&doc_add(doc_fact(root, "continue", NULL), DOC_COMMAND,
-                                 "ordeal hunt --resume ")
-                             ->text,
-                        dir);
+        doc_path(doc_add(doc_fact(root, "continue", NULL), DOC_COMMAND,
+                         "ordeal hunt --resume "),
+                 dir);
 }
 
 static void
@@ -217,6 +244,7 @@ hunt_report_new(const json_t *hunt, const char *dir, struct doc_layout layout)
     CLEANUP(tracked_release) struct tracked tracked = tracked_from_state(hunt);
     const json_t *properties = json_object_get(hunt, "properties");
     const char *status = hunt_report_status(hunt);
+    CLEANUP(texts_release) struct texts bundles = {0};
     struct doc *root = doc_new(), *s;
     struct buf *last;
 
@@ -229,10 +257,13 @@ hunt_report_new(const json_t *hunt, const char *dir, struct doc_layout layout)
     hunt_report_add_findings(root, hunt, dir);
     held_report_broken(root, properties);
     s = doc_add(root, DOC_SECTION, "Over all gates and hunts");
-    tracked_report(doc_weigh(s, 2, false), &tracked, false);
+    hunt_report_list_witnesses(hunt, dir, &bundles);
+    tracked_report(doc_weigh(s, 2, false), &tracked, false, &bundles);
     tracked_report_next(
-        s, tracked_find_urgent(
-               &tracked, json_get_string(hunt_report_lead(hunt), "lead")));
+        s,
+        tracked_find_urgent(&tracked,
+                            json_get_string(hunt_report_lead(hunt), "lead")),
+        dir);
     hunt_report_add_problems(
         doc_weigh(doc_add(root, DOC_SECTION, "Problems"), 3, false), hunt);
     suspects_report(root, json_object_get(hunt, "suspects"));

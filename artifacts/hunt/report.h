@@ -62,4 +62,8 @@ void hunt_report_add_untested(struct doc *parent, const json_t *hunt);
 /* Returns {SIGNATURE: the path of its bundle}. New reference. */
 json_t *hunt_report_suspect_bundles(const json_t *hunt);
 
+/* Adds a bundle for each signature that has none yet. */
+void hunt_report_list_witnesses(const json_t *hunt, const char *dir,
+                                struct texts *bundles);
+
 #endif

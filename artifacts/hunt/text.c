@@ -386,17 +386,37 @@ hunt_report_add_coverage(struct doc *facts, const json_t *hunt)
 
 /* ---- a finding ---- */
 
-/* Adds "NOTE: ordeal VERB PATH". 'note' may be NULL. */
+/* Adds "NOTE: ordeal VERB PATH", and returns the command. 'note' may be NULL.
+ */
 static struct doc *
 hunt_add_step(struct doc *parent, const char *label, const char *note,
               const char *verb, const char *path)
 {
     struct doc *fact =
         doc_fact(parent, label, note == NULL ? NULL : "%s: ", note);
+    struct doc *command = doc_add(fact, DOC_COMMAND, "ordeal %s ", verb);
 
-    text_shell_word(&doc_add(fact, DOC_COMMAND, "ordeal %s ", verb)->text,
-                    path);
-    return fact;
+    doc_path(command, path);
+    return command;
+}
+
+/* Older releases stored only the whole command. */
+static void
+hunt_add_again(struct doc *parent, const json_t *finding, const char *dir)
+{
+    const char *options = json_get_string(finding, "again_options");
+    CLEANUP_FREE char *scenario =
+        xasprintf("%s/%s", dir, json_get_text(finding, "scenario"));
+    struct doc *command;
+
+    if (options == NULL) {
+        doc_add(doc_fact(parent, "again", NULL), DOC_COMMAND, "%s",
+                json_get_text(finding, "again"));
+        return;
+    }
+    command = hunt_add_step(parent, "again", NULL, "run", scenario);
+    doc_add(command, DOC_PLAIN, "%s", options);
+    doc_output_of(command, dir);
 }
 
 void
@@ -417,15 +437,16 @@ hunt_report_add_steps(struct doc *parent, const json_t *finding,
         xasprintf("%s/finding-%d%s", dir, (int)json_get_int(finding, "number"),
                   pinned ? "/pinned" : "");
 
-    doc_add(doc_fact(parent, "again", NULL), DOC_COMMAND, "%s",
-            json_get_text(finding, "again"));
+    hunt_add_again(parent, finding, dir);
     if ((!improved || cut_short) && !json_get_bool(finding, "of_sweep") &&
         bundle != NULL && json_object_get(finding, "known") == NULL)
-        hunt_add_step(parent, "shrink",
-                      cut_short
-                          ? "not finished, so fewer faults may be enough"
+        doc_output_of(
+            hunt_add_step(
+                parent, "shrink",
+                cut_short ? "not finished, so fewer faults may be enough"
                           : json_get_string_or(shrunk, "outcome", "not shrunk"),
-                      "shrink", bundle);
+                "shrink", bundle),
+            dir);
     if (json_object_get(finding, "pinned") != NULL)
         hunt_add_step(parent, "replay", pinned ? NULL : "not pinned",
                       pinned ? "replay" : "pin", own);

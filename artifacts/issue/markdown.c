@@ -17,7 +17,6 @@
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/program/exchange.h"
-#include "base/text/quote.h"
 #include "base/text/redact.h"
 
 /* Trackers limit the size of an issue; the archive has the rest. */
@@ -36,39 +35,21 @@ issue_read(const char *bundle, const char *name)
 }
 
 static void
-markdown_put(struct buf *out, const char *before, const char *text,
-             const char *after)
-{
-    CLEANUP_FREE char *masked = xstrdup(text);
-
-    redact_urls(masked, strlen(masked)); /* escapes would disguise them */
-    buf_puts(out, before);
-    text_markdown(out, masked);
-    buf_puts(out, after);
-}
-
-/* An indented block cannot be closed by its contents, as a fenced one can. */
-static void
-markdown_file(const struct issue *issue, const char *title, const char *name,
-              struct buf *out)
+markdown_file(struct doc *parent, const struct issue *issue, const char *title,
+              const char *name)
 {
     CLEANUP_FREE char *text = issue_read(issue->bundle, name);
-    const char *line = text;
+    struct doc *fold = doc_add(parent, DOC_FOLD, "%s", title);
+    const char *end = text;
 
-    if (text[0] == '\0')
-        return;
-    buf_printf(out, "\n<details><summary>%s</summary>\n\n", title);
-    for (int i = 0; i < MARKDOWN_LINES_MAX && *line != '\0'; i++) {
-        size_t len = strcspn(line, "\n");
-
-        buf_puts(out, "    ");
-        text_plain(out, line, len);
-        buf_puts(out, "\n");
-        line += len + (line[len] == '\n');
+    for (int i = 0; i < MARKDOWN_LINES_MAX && *end != '\0'; i++) {
+        end += strcspn(end, "\n");
+        end += *end == '\n';
     }
-    if (*line != '\0')
-        buf_printf(out, "\nThe rest is in `bundle/%s`.\n", name);
-    buf_puts(out, "\n</details>\n");
+    doc_add(fold, DOC_LINES, "%.*s", (int)(end - text), text);
+    if (*end != '\0')
+        doc_add(doc_add(fold, DOC_PARAGRAPH, "The rest is in "), DOC_CODE,
+                "bundle/%s", name);
 }
 
 static const json_t *
@@ -85,126 +66,121 @@ markdown_failed_checker(const struct manifest *manifest, const char *name)
 }
 
 static void
-markdown_environment(const struct issue *issue, struct buf *out)
+markdown_environment(struct doc *root, const struct issue *issue)
 {
     const struct manifest *m = issue->manifest;
-    const json_t *host = m->host;
+    struct doc *s = doc_add(root, DOC_SECTION, "Environment");
 
-    markdown_put(out, "\n## Environment\n\n* System: ", m->system ?: "", "\n");
-    markdown_put(out, "* Version: ",
-                 json_get_string_or(host, "system_version", "not recorded"),
-                 "\n");
-    markdown_put(out, "* Nodes: ", m->provider ?: "", "");
-    markdown_put(out, ", on a host with Linux ",
-                 json_get_string_or(host, "kernel", "?"), " ");
-    markdown_put(out, "", json_get_text(host, "machine"), "\n");
-    markdown_put(out, "* Tested with Ordeal ", m->ordeal ?: "", "\n");
-    markdown_file(issue, "SHA-256 of the system's files", ISSUE_HASHES, out);
-    markdown_file(issue, "Command lines of n1", "nodes/n1/" ISSUE_COMMANDS,
-                  out);
-    markdown_file(issue, "SHA-256 of n1's configuration files",
-                  "nodes/n1/" ISSUE_CONFIGURATION, out);
+    doc_item(s, NULL, "System: %s", m->system ?: "");
+    doc_item(s, NULL, "Version: %s",
+             json_get_string_or(m->host, "system_version", "not recorded"));
+    doc_item(s, NULL, "Nodes: %s, on a host with Linux %s %s",
+             m->provider ?: "", json_get_string_or(m->host, "kernel", "?"),
+             json_get_text(m->host, "machine"));
+    doc_item(s, NULL, "Tested with Ordeal %s", m->ordeal ?: "");
+    markdown_file(s, issue, "SHA-256 of the system's files", ISSUE_HASHES);
+    markdown_file(s, issue, "Command lines of n1", "nodes/n1/" ISSUE_COMMANDS);
+    markdown_file(s, issue, "SHA-256 of n1's configuration files",
+                  "nodes/n1/" ISSUE_CONFIGURATION);
 }
 
 static void
-markdown_faults(const struct bundle_faults *faults, struct buf *out)
+markdown_faults(struct doc *s, const struct bundle_faults *faults)
 {
     for (size_t i = 0; i < faults->count; i++) {
         const struct bundle_fault *fault = faults->items[i];
         CLEANUP_FREE char *place = faults_place(fault);
+        struct buf *line;
 
         if (i == MARKDOWN_ROWS_MAX) {
-            buf_printf(out, "* %zu more in `bundle/faults.jsonl`\n",
-                       faults->count - i);
+            doc_add(doc_item(s, NULL, "%zu more in ", faults->count - i),
+                    DOC_CODE, "bundle/faults.jsonl");
             return;
         }
         if (fault->injected_ns.value <= 0)
             continue;
-        buf_printf(out,
-                   "* %.2f s: ", (double)faults_began_ns(fault) / NS_PER_S);
-        markdown_put(out, "", fault->fault, " on");
+        line =
+            &doc_item(s, NULL, "%.2f s: %s on",
+                      (double)faults_began_ns(fault) / NS_PER_S, fault->fault)
+                 ->text;
         FOR_EACH (node, fault->nodes)
-            markdown_put(out, " ", node, "");
-        markdown_put(out, "", place, "");
-        if (fault->primary)
-            buf_puts(out, " (the primary)");
+            buf_printf(line, " %s", node);
+        buf_printf(line, "%s%s", place, fault->primary ? " (the primary)" : "");
         if (fault->healed_ns.value > 0)
-            buf_printf(out, ", healed at %.2f s",
+            buf_printf(line, ", healed at %.2f s",
                        (double)fault->healed_ns.value / NS_PER_S);
-        buf_puts(out, "\n");
     }
 }
 
 /* 'keys' are those of the system, or of a role. */
 static void
-markdown_secrets(const json_t *keys, struct buf *out)
+markdown_secrets(struct doc *s, const json_t *keys)
 {
     const char *name;
     json_t *value;
 
     json_object_foreach (json_object_get(keys, "env"), name, value)
         if (json_get_string(value, "secret") != NULL)
-            markdown_put(out, "First set the secret ",
-                         json_get_string(value, "secret"),
-                         " in the environment.\n\n");
+            doc_add(s, DOC_PARAGRAPH,
+                    "First set the secret %s in the environment.",
+                    json_get_string(value, "secret"));
     json_object_foreach (json_object_get(keys, "roles"), name, value)
-        markdown_secrets(value, out);
+        markdown_secrets(s, value);
 }
 
 static void
-markdown_steps(const struct issue *issue, struct buf *out)
+markdown_steps(struct doc *root, const struct issue *issue)
 {
     const struct bundle_faults *faults = &issue->manifest->faults;
+    struct doc *s = doc_add(root, DOC_SECTION, "Steps to reproduce");
 
-    buf_puts(out, "\n## Steps to reproduce\n\nWith `ordeal` in PATH and the "
-                  "attached archive:\n\n");
-    buf_printf(out, "    tar xf %s.tar.gz\n", issue->name);
-    buf_printf(out,
-               issue->replay != NULL ? "    ordeal replay %s/bundle\n\n"
-                                     : "    ./%s/repro.sh\n\n",
-               issue->name);
-    markdown_secrets(issue->params, out);
-    markdown_put(out, "This starts a cluster and runs the workload ",
-                 issue->manifest->workload ?: "",
-                 faults->count == 0 ? " without faults.\n"
-                                    : " under these faults:\n\n");
-    markdown_faults(faults, out);
+    doc_add(s, DOC_PARAGRAPH, "With Ordeal in PATH and the attached archive:");
+    doc_add(s, DOC_LINES,
+            issue->replay != NULL ? "tar xf %s.tar.gz\nordeal replay %s/bundle"
+                                  : "tar xf %s.tar.gz\n./%s/repro.sh",
+            issue->name, issue->name);
+    markdown_secrets(s, issue->params);
+    doc_add(s, DOC_PARAGRAPH,
+            "This starts a cluster and runs the workload %s %s",
+            issue->manifest->workload ?: "",
+            faults->count == 0 ? "without faults." : "under these faults:");
+    markdown_faults(s, faults);
 }
 
 static void
-markdown_state(const struct issue *issue, struct buf *out)
+markdown_state(struct doc *root, const struct issue *issue)
 {
+    struct doc *s = doc_add(root, DOC_SECTION, "The data after the crash");
+
     if (issue->state == NULL)
         return;
-    buf_puts(out, "\n## The data after the crash\n\nThe failure recurs on the "
-                  "data in `bundle/" STATE_DIR "/" STATE_ARCHIVE "`.\n");
+    doc_add(doc_add(s, DOC_PARAGRAPH, "The failure recurs on the data in "),
+            DOC_CODE, "bundle/" STATE_DIR "/" STATE_ARCHIVE);
     if (issue->is_swept)
-        markdown_secrets(issue->params, out);
+        markdown_secrets(s, issue->params);
     if (json_get_bool(issue->state, "script"))
-        buf_printf(out,
-                   "This shows it without Ordeal:\n\n    tar xf %s.tar.gz\n"
-                   "    ./%s/" STATE_SCRIPT "\n",
-                   issue->name, issue->name);
+        doc_add(doc_add(s, DOC_PARAGRAPH, "This shows it without Ordeal:"),
+                DOC_LINES, "tar xf %s.tar.gz\n./%s/" STATE_SCRIPT, issue->name,
+                issue->name);
     if (json_get_bool(issue->state, "scenario"))
-        buf_printf(
-            out,
-            "\nTo test a fix, first see this fail on the unfixed build:\n\n"
-            "    cd %s && ordeal run ./" ISSUE_CRASH "\n",
-            issue->name);
-    markdown_file(issue, "The last file operations, and what was lost",
-                  STATE_DIR "/" STATE_STORY, out);
+        doc_add(
+            doc_add(s, DOC_PARAGRAPH,
+                    "To test a fix, first see this fail on the unfixed build:"),
+            DOC_LINES, "cd %s && ordeal run ./" ISSUE_CRASH, issue->name);
+    markdown_file(s, issue, "The last file operations, and what was lost",
+                  STATE_DIR "/" STATE_STORY);
 }
 
 static void
-markdown_expected(const struct issue *issue, struct buf *out)
+markdown_expected(struct doc *root, const struct issue *issue)
 {
     CLEANUP_FREE char *text = issue_read(issue->bundle, "analysis.json");
     json_auto_t *analysis = json_loads(text, 0, NULL);
     const char *due = json_get_string(analysis, "due");
+    struct doc *s = doc_add(root, DOC_SECTION, "Expected behaviour");
     json_t *checker;
     size_t i;
 
-    buf_puts(out, "\n## Expected behaviour\n\n");
     json_array_foreach (issue->manifest->analysis.checkers, i, checker) {
         const char *name = json_get_text(checker, "checker");
         const char *promise = checker_expects(name);
@@ -212,23 +188,24 @@ markdown_expected(const struct issue *issue, struct buf *out)
         if (!json_get_is(checker, "verdict", "invalid"))
             continue;
         if (promise != NULL)
-            buf_printf(out, "* %s\n", promise);
+            doc_item(s, NULL, "%s", promise);
         else
-            markdown_put(out, "* The history passes the check ", name, ".\n");
+            doc_item(s, NULL, "The history passes the check %s.", name);
     }
     /* The steps of a loss may be about another write than the core. */
     if (due != NULL &&
         json_object_get(issue->manifest->analysis.diagnosis, "steps") == NULL)
-        markdown_put(out, "* Expected in place of the wrong response: ", due,
-                     "\n");
+        doc_item(s, NULL, "Expected in place of the wrong response: %s", due);
 }
 
 static void
-markdown_event(const struct event *e, int64_t zero_ns, struct buf *out)
+markdown_event(struct doc *table, const struct event *e, int64_t zero_ns)
 {
     json_auto_t *fields = fields_to_json(&e->fields);
     CLEANUP_FREE char *sent = xstrdup(fields_text(&e->fields, EXCHANGE_TEXT));
     CLEANUP_FREE char *text = NULL;
+    struct doc *row = doc_row(table);
+    struct buf *data;
 
     json_object_del(fields, EXCHANGE_TEXT);
     json_object_del(fields, EXCHANGE_CAPTURES);
@@ -236,27 +213,27 @@ markdown_event(const struct event *e, int64_t zero_ns, struct buf *out)
     text = json_dumps(fields, JSON_COMPACT);
     if (text != NULL && strlen(text) > MARKDOWN_DATA_MAX)
         memcpy(text + MARKDOWN_DATA_MAX - 3, "...", 4);
-    buf_printf(out, "| %" PRIu64 " | %.3f s | %s", e->index,
-               (double)(e->time_ns - zero_ns) / NS_PER_S,
-               event_kind_name(e->kind));
-    markdown_put(out, " ", e->function, " | ");
-    markdown_put(out, "", e->node == NULL ? "" : e->node, " | ");
-    markdown_put(out, "", json_object_size(fields) > 0 && text ? text : "", "");
+    doc_cell(row, "%" PRIu64, e->index);
+    doc_cell(row, "%.3f s", (double)(e->time_ns - zero_ns) / NS_PER_S);
+    doc_cell(row, "%s %s", event_kind_name(e->kind), e->function);
+    doc_cell(row, "%s", e->node ?: "");
+    data =
+        &doc_cell(row, "%s", json_object_size(fields) > 0 && text ? text : "")
+             ->text;
     if (e->position.known)
-        buf_printf(out, " at position %" PRIu64 "/%" PRIu64, e->position.term,
+        buf_printf(data, " at position %" PRIu64 "/%" PRIu64, e->position.term,
                    e->position.index);
-    markdown_put(out, " ", e->error == NULL ? "" : e->error, " | ");
-    for (char *rest = sent; rest != NULL;) {
-        const char *line = strsep(&rest, "\n");
-
-        markdown_put(out, "", line, rest == NULL ? " |\n" : "<br>");
-    }
+    if (e->error != NULL)
+        buf_printf(data, " %s", e->error);
+    row = doc_cell(row, NULL);
+    for (char *rest = sent; rest != NULL;)
+        doc_add(row, DOC_PARAGRAPH, "%s", strsep(&rest, "\n"));
 }
 
 struct markdown_rows {
     const struct table *table;
     const json_t *events;
-    struct buf *out;
+    struct doc *doc;
 };
 
 static void
@@ -272,7 +249,7 @@ markdown_visit(void *arg, const struct event *e, uint32_t attempt)
 
         if (named == e->index ||
             (attempt != TABLE_NONE && named == t->attempts.invoke[attempt])) {
-            markdown_event(e, json_get_int(t->meta, "zero_ns"), rows->out);
+            markdown_event(rows->doc, e, json_get_int(t->meta, "zero_ns"));
             return;
         }
     }
@@ -280,8 +257,7 @@ markdown_visit(void *arg, const struct event *e, uint32_t attempt)
 
 /* Prints the events of the witness, and the completion of each invocation. */
 static void
-markdown_witness(const struct issue *issue, const json_t *events,
-                 struct buf *out)
+markdown_witness(struct doc *s, const struct issue *issue, const json_t *events)
 {
     CLEANUP(table_free_p) struct table *t = NULL;
     struct error unreadable = {0};
@@ -289,45 +265,43 @@ markdown_witness(const struct issue *issue, const json_t *events,
     if (json_array_size(events) == 0)
         return;
     t = outline_read(issue->bundle, false, &unreadable);
-    if (t->event_count == 0)
-        return;
-    buf_puts(out, "\n| event | time | operation | node | data | sent |\n"
-                  "|---:|---:|---|---|---|---|\n");
-    outline_visit(t, issue->bundle, markdown_visit,
-                  &(struct markdown_rows){t, events, out});
+    outline_visit(
+        t, issue->bundle, markdown_visit,
+        &(struct markdown_rows){
+            t, events,
+            doc_table(s, "witness", ">event|>time|operation|node|data|sent")});
 }
 
 static void
-markdown_observed(const struct issue *issue, const json_t *checker,
-                  struct buf *out)
+markdown_observed(struct doc *root, const struct issue *issue,
+                  const json_t *checker)
 {
     CLEANUP(buf_release) struct buf lines = {.max = REPORT_TEXT_BYTES_MAX};
     const json_t *diagnosis = diagnosis_of(issue->manifest->analysis.diagnosis,
                                            json_get_text(checker, "checker"));
+    struct doc *s = doc_add(root, DOC_SECTION, "Observed behaviour");
     json_auto_t *events = json_array();
     json_t *step;
     size_t i;
 
-    buf_puts(out, "\n## Observed behaviour\n\n");
     for (i = 0; i < issue->manifest->reasons.count && i < MARKDOWN_ROWS_MAX;
          i++)
-        markdown_put(out, "* ", issue->manifest->reasons.items[i]->text, "\n");
+        doc_item(s, NULL, "%s", issue->manifest->reasons.items[i]->text);
     if (json_object_get(checker, "crashes") != NULL)
-        buf_puts(out, "\nFrom the log:\n\n");
-    report_quote(checker, "    ", out);
+        doc_add(s, DOC_PARAGRAPH, "From the log:");
+    report_quote(checker, "", doc_buf(s, DOC_LINES));
     json_array_foreach (json_object_get(diagnosis, "steps"), i, step)
         json_array_append(events, json_object_get(step, "event"));
-    markdown_witness(issue,
+    markdown_witness(s, issue,
                      json_array_size(events) > 0
                          ? events
-                         : json_get_path(checker, "witness", "events"),
-                     out);
+                         : json_get_path(checker, "witness", "events"));
     page_excerpt(issue->bundle, issue->manifest, &lines);
     if (lines.len > 0)
-        buf_puts(out, "\nAll nodes up to the violation (`>`):\n\n");
-    for (char *rest = lines.data; rest != NULL && *rest != '\0';)
-        buf_printf(out, "    %s\n", strsep(&rest, "\n"));
-    buf_puts(out, "\n`bundle/report.html` in the archive has the timeline.\n");
+        doc_add(s, DOC_PARAGRAPH, "All nodes up to the violation (>):");
+    doc_add(s, DOC_LINES, "%s", buf_text(&lines));
+    doc_add(doc_add(s, DOC_PARAGRAPH, "The archive has the timeline in "),
+            DOC_CODE, "bundle/report.html");
 }
 
 static bool
@@ -348,8 +322,8 @@ markdown_same_test(const struct manifest *a, const struct manifest *b)
 
 /* Counts the bundles beside this one that tested the same thing. */
 static void
-markdown_frequency(const struct issue *issue, const char *checker,
-                   struct buf *out)
+markdown_frequency(struct doc *s, const struct issue *issue,
+                   const char *checker)
 {
     CLEANUP_FREE char *parent = xasprintf("%s/..", issue->bundle);
     DIR *dir = opendir(parent);
@@ -368,14 +342,23 @@ markdown_frequency(const struct issue *issue, const char *checker,
     }
     if (dir != NULL)
         closedir(dir);
-    buf_puts(out, "\n## Frequency\n\n");
-    if (runs > 1)
-        buf_printf(out, "%u of %u runs of this scenario failed this check.\n",
-                   failed, runs);
-    else
-        buf_puts(out, "Seen in one run; not measured.\n");
-    buf_puts(out, "The seed fixes the faults but not the timing. `repro.sh "
-                  "--repeat 10` measures the rate.\n");
+    s = runs > 1 ? doc_add(s, DOC_PARAGRAPH,
+                           "%u of %u runs of this scenario failed this check.",
+                           failed, runs)
+                 : doc_add(s, DOC_PARAGRAPH, "Seen in one run; not measured.");
+    doc_add(s, DOC_PLAIN, " The seed fixes the faults but not the timing. ");
+    doc_add(s, DOC_CODE, "repro.sh --repeat 10");
+    doc_add(s, DOC_PLAIN, " measures the rate.");
+}
+
+/* The writer's escapes would disguise the credentials in a URL. */
+static void
+markdown_mask_urls(struct doc *d)
+{
+    if (d->text.len > 0)
+        redact_urls(d->text.data, d->text.len);
+    FOR_EACH (part, d->parts)
+        markdown_mask_urls(part);
 }
 
 void
@@ -384,32 +367,35 @@ issue_markdown(const struct issue *issue, struct buf *out)
     const struct manifest *m = issue->manifest;
     const json_t *checker = markdown_failed_checker(m, NULL);
     const char *reason = m->reasons.count == 0 ? "" : m->reasons.items[0]->text;
+    CLEANUP(doc_free_p) struct doc *root = doc_new();
+    struct doc *s;
     json_t *caveat;
     size_t i;
 
-    markdown_put(out, "# ", m->system ?: "", ": ");
-    markdown_put(out, "",
-                 json_get_string_or(m->analysis.diagnosis, "headline", reason),
-                 "\n");
-    markdown_environment(issue, out);
-    markdown_state(issue, out);
+    buf_printf(&root->text, "%s: %s", m->system ?: "",
+               json_get_string_or(m->analysis.diagnosis, "headline", reason));
+    markdown_environment(root, issue);
+    markdown_state(root, issue);
     if (!issue->is_swept)
-        markdown_steps(issue, out);
-    markdown_expected(issue, out);
-    markdown_observed(issue, checker, out);
+        markdown_steps(root, issue);
+    markdown_expected(root, issue);
+    markdown_observed(root, issue, checker);
+    s = doc_add(root, DOC_SECTION, "Frequency");
     if (issue->replay != NULL)
-        buf_printf(
-            out,
-            "\n## Frequency\n\nThe replay is exact, given the Ordeal, "
-            "emulator and Debian packages that `bundle/replay.json` names. "
-            "To stop it in a debugger:\n\n    ordeal replay %s/bundle "
-            "--until violation-100ms --gdb n1\n",
+        doc_add(
+            doc_add(s, DOC_PARAGRAPH,
+                    "The replay is exact, given the Ordeal, emulator and "
+                    "Debian packages that bundle/replay.json names. To stop "
+                    "it in a debugger:"),
+            DOC_LINES,
+            "ordeal replay %s/bundle --until violation-100ms --gdb n1",
             issue->name);
     else if (!issue->is_swept)
-        markdown_frequency(issue, json_get_string(checker, "checker"), out);
-    if (json_array_size(issue->caveats) > 0)
-        buf_puts(out, "\n## Notes on the archive\n\n");
+        markdown_frequency(s, issue, json_get_string(checker, "checker"));
+    s = doc_add(root, DOC_SECTION, "Notes on the archive");
     json_array_foreach (issue->caveats, i, caveat)
         if (i < MARKDOWN_LINES_MAX)
-            markdown_put(out, "* ", json_string_value(caveat), "\n");
+            doc_item(s, NULL, "%s", json_string_value(caveat));
+    markdown_mask_urls(root);
+    doc_write_markdown(out, root, &(struct doc_place){.dir = issue->bundle});
 }

@@ -11,8 +11,12 @@
 
 #define HTML_END "</main></body></html>\n"
 
-/* Begins a page that has its style inside, and runs no script. */
+/* Begins a page that has its style inside, and a script for its commands. */
 void html_begin(struct buf *out, const char *title);
+
+/* Appends a page up to its title. It may run only that script, and fetches
+ * nothing. */
+void html_put_head(struct buf *out, const char *title, const char *script);
 
 /* Appends 'text' as text between two pieces of HTML. */
 void html_put(struct buf *out, const char *before, const char *text,

@@ -19,6 +19,7 @@
 #include "base/text/redact.h"
 
 #define LOGS_DAEMON "daemon.log"
+#define LOGS_OWN_SERVICE "ordeal-" /* begins the names of ours */
 #define LOGS_LAST_LINES 8u
 #define LOGS_FILE_BYTES_MAX (65u << 20)
 
@@ -70,7 +71,8 @@ logs_add_line(struct timeline *t, struct map *templates, char *line)
     m->file = file;
     m->template = logs_template(templates, node, line);
     if (strncmp(file, "console", strlen("console")) == 0 &&
-        strstr(line, ": started, pid ") != NULL)
+        strstr(line, ": started, pid ") != NULL &&
+        strstr(line, "service " LOGS_OWN_SERVICE) == NULL)
         m->kind = MOMENT_PROCESS;
 }
 

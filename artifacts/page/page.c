@@ -2,8 +2,6 @@
 /* Reads a bundle for its report, and frames the page. */
 #include "config.h"
 
-#include <openssl/evp.h>
-#include <openssl/sha.h>
 #include <string.h>
 
 #include "analyzer/result-service.h"
@@ -12,10 +10,17 @@
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/page/html.h"
 #include "artifacts/page/timeline.h"
+#include "base/digest.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
 #include "base/text/redact.h"
 
+static const char part_commands_js[] = {
+#embed "commands.js"
+    , 0};
+static const char part_history_js[] = {
+#embed "history.js"
+    , 0};
 static const char part_cycle_js[] = {
 #embed "cycle.js"
     , 0};
@@ -45,7 +50,7 @@ static const char part_uplot_js[] = {
     , 0};
 
 const struct page_parts page_parts = {part_uplot_css, part_uplot_js,
-                                      part_page_css};
+                                      part_page_css, part_commands_js};
 
 /* ---- helpers ---- */
 
@@ -80,36 +85,40 @@ page_string(const char *text)
     return json_string(buf_text(&plain));
 }
 
+char *
+page_witness_id(const char *signature)
+{
+    return xasprintf("witness-%.8s",
+                     digest_of(signature, strlen(signature)).hex);
+}
+
+struct doc *
+page_link_witness(struct doc *line, const char *bundle, const char *signature)
+{
+    CLEANUP_FREE char *page = xasprintf("%s/" PAGE_FILE, bundle);
+    struct doc *link = doc_link(line, page, NULL);
+
+    link->anchor = page_witness_id(signature);
+    return link;
+}
+
 /* ---- the frame ---- */
 
 char *
 page_script(void)
 {
-    return xasprintf("%s%s%s%s%s%s%s", part_uplot_js, part_run_js,
-                     part_overview_js, part_resources_js, part_page_js,
-                     part_timeline_js, part_cycle_js);
+    return xasprintf("%s%s%s%s%s%s%s%s%s", part_uplot_js, part_commands_js,
+                     part_run_js, part_history_js, part_overview_js,
+                     part_resources_js, part_page_js, part_timeline_js,
+                     part_cycle_js);
 }
 
-/* Only the script with this digest runs, and nothing is fetched. */
 void
 page_begin(struct buf *out, const char *title)
 {
     CLEANUP_FREE char *script = page_script();
-    unsigned char digest[SHA256_DIGEST_LENGTH] = {0};
-    char text[2 * SHA256_DIGEST_LENGTH];
 
-    SHA256((const unsigned char *)script, strlen(script), digest);
-    EVP_EncodeBlock((unsigned char *)text, digest, sizeof(digest));
-    buf_printf(out,
-               "<!DOCTYPE html>\n<html lang=\"en\"><head><meta "
-               "charset=\"utf-8\">\n<meta "
-               "http-equiv=\"Content-Security-Policy\" content=\"default-src "
-               "'none'; style-src 'unsafe-inline'; script-src 'sha256-%s'\">\n",
-               text);
-    html_put(out,
-             "<meta name=\"viewport\" "
-             "content=\"width=device-width,initial-scale=1\">\n<title>",
-             title, "</title>\n");
+    html_put_head(out, title, script);
     buf_printf(out, "<style>\n%s%s</style></head><body><main>\n",
                part_uplot_css, part_page_css);
 }
@@ -161,6 +170,7 @@ page_init(struct page *p, const struct run_source *source)
                         ?: json_load_file(analysis, 0, NULL),
         .diagnosis = json_incref(m->analysis.diagnosis),
         .findings = json_array(),
+        .linked = json_array(),
     };
     p->properties =
         m->analysis.properties ?: json_object_get(p->analysis, "properties");
@@ -195,6 +205,7 @@ page_release(struct page *p)
     service_timeline_free(p->served);
     recall_free(p->recall);
     json_decref(p->findings);
+    json_decref(p->linked);
     json_decref(p->diagnosis);
     json_decref(p->analysis);
     free(p->history);

@@ -17,7 +17,7 @@
 #include "artifacts/run/run-doc.h"
 
 #define PAGE_FILE "report.html"
-#define PAGE_FINDING "finding-" /* and a checker: an anchor in the page */
+#define PAGE_HISTORY "history.html" /* only a server has it */
 #define PAGE_BYTES_MAX (5u << 20)
 #define PAGE_WORST_MAX 5u   /* outages that keep their details */
 #define PAGE_WORDS_MAX 400u /* bytes of an operation or a log line */
@@ -34,9 +34,20 @@ struct run_figures page_measure(const char *dir,
 void page_excerpt(const char *dir, const struct manifest *manifest,
                   struct buf *out);
 
+/* Returns the id of a finding's witness in the page. The caller frees. */
+char *page_witness_id(const char *signature);
+/* Adds a link without text to that witness. The bundle must have the finding.
+ */
+struct doc *page_link_witness(struct doc *line, const char *bundle,
+                              const char *signature);
+
+/* Visits each event of a bundle's history as a line. */
+typedef void page_history_visitor(void *ctx, uint64_t number, const char *line);
+void page_read_lines(const char *dir, page_history_visitor *visit, void *ctx);
+
 /* What the page brings along, for other pages that look like it. */
 struct page_parts {
-    const char *uplot_css, *uplot_js, *page_css;
+    const char *uplot_css, *uplot_js, *page_css, *commands_js;
 };
 extern const struct page_parts page_parts;
 
@@ -83,6 +94,7 @@ struct page {
     size_t worst_count;
     bool is_long;        /* it needs an overview */
     json_t *findings;    /* their operations, for timeline.js */
+    json_t *linked;      /* the numbers of events that the page links to */
     const json_t *quote; /* the stack that the first screen shows */
 };
 
@@ -126,6 +138,9 @@ const char *page_step_position(const struct page_finding *f,
 void page_find_lead(struct page *p);
 void page_lead(struct doc *d, struct page *p);
 void page_findings(struct doc *d, struct page *p);
+/* history.c: adds the history, or as much as fits; adds a link to an event. */
+void page_history(struct doc *root, const struct page *p);
+void page_link_event(struct doc *line, const struct page *p, uint64_t number);
 /* story.c: the sequence diagram of a job, if the diagnosis has one. */
 bool page_has_story(const json_t *diagnosis);
 void page_story(struct doc *d, const struct page *p, const json_t *diagnosis);

@@ -12,7 +12,8 @@
   const { data } = run;
   const faults = data.timeline.moments.filter(m => m[1] === "fault")
     .map(([from, , , text, more]) =>
-      ({ ...more, from: from / 1e9, to: more.to === null ? data.end : more.to / 1e9, text }))
+      ({ ...more, from: Math.max(from, more.injected) / 1e9,
+         to: more.to === null ? data.end : more.to / 1e9, text }))
     .sort((a, b) => a.from - b.from);
   const violated = data.timeline.findings[0]?.[1] ?? null;
   const OUTCOMES = ["ok", "fail", "unknown"];

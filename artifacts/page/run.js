@@ -16,17 +16,6 @@ const run = (() => {
   const ADDRESS_DELAY_MS = 150; /* browsers limit how often an address may change */
   let writing = 0;
 
-  /* A page in a bundle knows where that is now, so its commands work anywhere. */
-  if (location.protocol === "file:" && location.pathname.endsWith("/report.html"))
-    try {
-      const dir = decodeURIComponent(location.pathname.replace(/\/[^/]*$/, ""));
-      for (const e of document.querySelectorAll(".command .bundle"))
-        e.textContent = /^[\w/.-]+$/.test(dir) ? dir : `'${dir.replaceAll("'", "'\\''")}'`;
-      for (const e of document.querySelectorAll(".here")) e.remove();
-    } catch {
-      /* The path is not UTF-8, so no text can name it. */
-    }
-
   /** Returns "1:02:03.5", or "2:03" in a run of less than an hour. */
   const clock = (time, digits = 0) => {
     const rounded = +time.toFixed(digits), two = n => `${Math.floor(n)}`.padStart(2, "0");

@@ -246,6 +246,17 @@
     return [x, right];
   };
 
+  /** A fault's bar begins with its effect. A line leads to it from the start of
+   *  its injection, during which the nodes may still serve. */
+  const faultBar = (m, className, text) => {
+    const effect = Math.min(Math.max(m.more.injected / 1e9, m.time), healed(m));
+    const x = Math.max(xOf(m.time), LEFT), right = Math.min(xOf(effect), LEFT + width);
+    if (right > x)
+      shape(layer, "path", { "d": `M${x} ${y + 4}v8m0 -4H${right}`, "class": "injecting" })
+        .about = `${m.more.fault} is being injected`;
+    if (effect <= to) bar(effect, healed(m), className, m, text);
+  };
+
   /** Puts bars that overlap into rows of their own. */
   const stacked = (items, momentOf, drawOne) => {
     const top = y, ends = [];
@@ -300,8 +311,7 @@
     y += ROW;
     marks(node.commits, "commit", m => `${m.more[2]}`, "sample");
     const top = y;
-    stacked(node.faults, m => m,
-            m => bar(m.time, healed(m), "fault", m, m.more.fault));
+    stacked(node.faults, m => m, m => faultBar(m, "fault", m.more.fault));
     if (y > top) {
       const bottom = y;
       y = top;
@@ -362,8 +372,7 @@
       const first = y;
       stacked(links.get(key), link => link.moment, ({ moment: m, words }) => {
         const { cut } = m.more;
-        bar(m.time, healed(m), cut ? "link cut" : "link", m,
-            `${cut ? "\u2715 " : ""}${words} ${m.more.fault}`);
+        faultBar(m, cut ? "link cut" : "link", `${cut ? "\u2715 " : ""}${words} ${m.more.fault}`);
       });
       if (y === first) continue;
       const bottom = y;
@@ -700,7 +709,11 @@
     zoom(e.deltaY > 0 ? 1.25 : 0.8, placeAt(pointerX(e)));
   }, { passive: false });
   addEventListener("resize", draw);
-  addEventListener("hashchange", showAddress);
+  addEventListener("hashchange", () => {
+    if (location.hash === "") showFinding(); /* after Back */
+    showAddress();
+    if (run.recall().has("outage")) root.scrollIntoView({ block: "nearest" });
+  });
   run.on("zoom", follow);
 
   /* ---- tables ---- */
@@ -712,7 +725,13 @@
     for (const name in columns) element(head, "th", name);
     for (const cells of rows) {
       const row = element(body, "tr");
-      cells.forEach((text, i) => element(row, "td", text, classes[i]));
+      cells.forEach((text, i) => {
+        const cell = element(row, "td", Array.isArray(text) ? "" : text, classes[i]);
+        (Array.isArray(text) ? text : []).forEach((number, k) => {
+          cell.append(k > 0 ? " to " : "");
+          element(cell, "a", number).href = `#event=${number}`;
+        });
+      });
     }
   };
 
@@ -729,7 +748,7 @@
             `${SIGNS[a.outcome]} ` +
               `${a.outcome === OPEN ? "never answered" : OUTCOMES[a.outcome]} ${a.error}`,
             a.answer + a.position,
-            a.outcome === OPEN ? a.event : `${a.event} to ${a.endEvent}`,
+            a.outcome === OPEN ? [a.event] : [a.event, a.endEvent],
           ])));
   };
 

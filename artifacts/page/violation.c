@@ -16,11 +16,12 @@
 #include "artifacts/page/timeline.h"
 #include "artifacts/report.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/json-get.h"
 
 #define FINDINGS_MAX 8u
 #define FINDING_EVENTS_MAX 256u
-#define CARD_LOG_LINES 9u
+#define CARD_LOG_LINES 6u
 #define CARD_FAULT_LINES 3u
 #define LISTED_EVENTS_MAX 32u
 
@@ -219,12 +220,15 @@ page_find_lead(struct page *p)
 }
 
 static json_t *
-finding_attempts(const struct ladder_operation *o)
+finding_attempts(const struct page *p, const struct ladder_operation *o)
 {
     json_t *ret = json_array();
 
     for (const struct ladder_attempt *a = o->attempts;
-         a < o->attempts + o->count; a++)
+         a < o->attempts + o->count; a++) {
+        json_array_append_new(p->linked, json_integer((json_int_t)a->from));
+        if (a->to != RECALL_NONE)
+            json_array_append_new(p->linked, json_integer((json_int_t)a->to));
         json_array_append_new(
             ret,
             json_pack("[I, I, i, o, o, o, s, I, I]", (json_int_t)a->from_ns,
@@ -232,6 +236,7 @@ finding_attempts(const struct ladder_operation *o)
                       page_string(a->node), page_string(a->error),
                       page_string(a->answer), a->position, (json_int_t)a->from,
                       (json_int_t)a->to));
+    }
     return ret;
 }
 
@@ -254,7 +259,7 @@ finding_draw(struct doc *d, struct page *p, const struct page_finding *f)
                            page_string(buf_text(&words)),
                            page_string(o->function), page_string(o->asked),
                            i == f->subject, page_is_proof(f, o),
-                           (int)o->left_out, finding_attempts(o)));
+                           (int)o->left_out, finding_attempts(p, o)));
     }
     doc_add(d, DOC_FIGURE, "<div class=\"attempts\"></div>");
     json_array_append_new(
@@ -272,24 +277,28 @@ violation_row(struct doc *d, const char *id, const char *name)
 }
 
 static void
-violation_what(struct doc *d, const struct page_finding *f)
+violation_what(struct doc *d, const struct page *p)
 {
+    const struct page_finding *f = &p->lead;
     const struct ladder_operation *o = f->ladder->operations[f->subject];
     const struct ladder_attempt *a = page_attempt(f, o);
     struct doc *row = violation_row(d, "wrong", "observed");
     struct buf *words;
 
     page_operation_words(doc_buf(row, DOC_STRONG), f, o);
-    words = &doc_add(row, DOC_DIM, " (#%u, client %" PRId64 ", ",
-                     f->subject + 1, page_client(f, o))
-                 ->text;
+    row = doc_add(row, DOC_DIM, " (#%u, client %" PRId64 ", ", f->subject + 1,
+                  page_client(f, o));
+    words = &row->text;
     page_time(words, a->from_ns);
     buf_puts(words, " to ");
     page_time(words, a->to_ns);
-    buf_printf(words, ", event %" PRIu64, a->from);
-    if (a->to != RECALL_NONE)
-        buf_printf(words, " to %" PRIu64, a->to);
-    buf_puts(words, ")");
+    buf_puts(words, "; request in event ");
+    page_link_event(row, p, a->from);
+    if (a->to != RECALL_NONE) {
+        doc_add(row, DOC_PLAIN, ", response in ");
+        page_link_event(row, p, a->to);
+    }
+    doc_add(row, DOC_PLAIN, ")");
 }
 
 /* Markdown has the witness among the reasons. */
@@ -350,6 +359,8 @@ violation_node(struct doc *d, const struct page *p)
     const char *node = json_get_string(p->diagnosis, "node");
     const struct recall_view *view = NULL;
     struct doc *row = violation_row(d, "node", "node");
+    CLEANUP_FREE char *log = xasprintf("%s/nodes/%s/%s.log", p->dir, node ?: "",
+                                       p->manifest->system ?: "");
     struct buf *words;
 
     if (node == NULL)
@@ -358,7 +369,8 @@ violation_node(struct doc *d, const struct page *p)
         if (p->recall->views[i].time_ns <=
             json_get_int(p->diagnosis, "time_ns"))
             view = &p->recall->views[i];
-    doc_add(row, DOC_STRONG, "%s", node);
+    doc_add(path_exists(log) ? doc_link(row, log, NULL) : row, DOC_STRONG, "%s",
+            node);
     if (view == NULL || strcmp(view->primary, "none") == 0)
         return;
     words =
@@ -407,7 +419,7 @@ page_lead(struct doc *d, struct page *p)
     bool has_steps = f->core != NULL && !f->modeled;
 
     if (!has_steps && f->ladder->count > 0)
-        violation_what(d, f);
+        violation_what(d, p);
     if (!has_steps || page_has_story(p->diagnosis))
         violation_why(d, p);
     violation_quote(violation_row(d, "stack", "stack"), p, f->checker);
@@ -469,32 +481,51 @@ finding_body(struct doc *d, struct page *p, const struct page_finding *f)
 }
 
 static void
-finding_add_events(struct doc *d, const json_t *checker)
+finding_add_events(struct doc *d, const struct page *p, const json_t *events)
 {
-    const json_t *events = json_get_path(checker, "witness", "events");
+    struct doc *line = doc_add(doc_add(d, DOC_PARAGRAPH, NULL), DOC_DIM, NULL);
     size_t count = json_array_size(events);
-    struct buf *line;
 
-    line = doc_buf(doc_add(d, DOC_PARAGRAPH, NULL), DOC_DIM);
-    for (size_t i = 0; i < count && i < LISTED_EVENTS_MAX; i++)
-        buf_printf(line, "%s %lld", i == 0 ? "Events of the history:" : "",
-                   json_integer_value(json_array_get(events, i)));
-    buf_puts(line, count > LISTED_EVENTS_MAX ? " ..." : "");
+    for (size_t i = 0; i < count && i < LISTED_EVENTS_MAX; i++) {
+        doc_add(line, DOC_PLAIN, "%s ", i == 0 ? "Events of the history:" : "");
+        page_link_event(
+            line, p, (uint64_t)json_integer_value(json_array_get(events, i)));
+    }
+    doc_add(line, DOC_PLAIN, count > LISTED_EVENTS_MAX ? " ..." : NULL);
+}
+
+/* Each finding has its own witness, to which other reports link. */
+static void
+finding_add_all(struct doc *d, const struct page *p)
+{
+    struct doc *s = doc_add(d, DOC_SECTION, "The witness of each finding");
+    const json_t *one;
+    size_t i;
+
+    json_array_foreach (p->manifest->analysis.findings, i, one) {
+        const char *signature = json_get_text(one, "signature");
+        CLEANUP_FREE char *id = page_witness_id(signature);
+        struct doc *item = doc_mark(doc_item(s, NULL, NULL), id, "witness");
+
+        doc_add(item, DOC_CODE, "%s", signature);
+        if (json_get_string(one, "workload") != NULL)
+            doc_add(item, DOC_DIM, " in the workload %s",
+                    json_get_text(one, "workload"));
+        doc_add(item, DOC_PARAGRAPH, "%s", json_get_text(one, "text"));
+        finding_add_events(item, p, json_object_get(one, "events"));
+    }
+    doc_only(s, DOC_PAGE);
 }
 
 /* The checker's own witness of a leading loss is its proof. */
 static void
 finding_other(struct doc *d, struct page *p, const json_t *checker)
 {
-    CLEANUP_FREE char *id =
-        xasprintf(PAGE_FINDING "%s", json_get_text(checker, "checker"));
     struct page_finding f;
 
     if (json_object_get(checker, "workload") != NULL) {
-        doc_mark(doc_add(d, DOC_PARAGRAPH, "Workload %s: %s",
-                         json_get_text(checker, "workload"),
-                         diagnosis_witness(checker)),
-                 id, NULL);
+        doc_add(d, DOC_PARAGRAPH, "Workload %s: %s",
+                json_get_text(checker, "workload"), diagnosis_witness(checker));
         return;
     }
     finding_make(p, checker, checker != p->lead.checker, &f);
@@ -503,9 +534,8 @@ finding_other(struct doc *d, struct page *p, const json_t *checker)
                     ? json_get_text(f.diagnosis, "headline")
                 : f.further ? "A further violation, with other operations"
                             : "The checker's proof");
-    doc_mark(doc_add(d, DOC_PARAGRAPH, "%s", diagnosis_witness(checker)),
-             checker == p->lead.checker ? NULL : id, NULL);
-    finding_add_events(d, checker);
+    doc_add(d, DOC_PARAGRAPH, "%s", diagnosis_witness(checker));
+    finding_add_events(d, p, json_get_path(checker, "witness", "events"));
     violation_quote(d, p, checker);
     page_story(d, p, f.diagnosis);
     finding_body(d, p, &f);
@@ -534,4 +564,5 @@ page_findings(struct doc *d, struct page *p)
         if (json_get_is(checker, "verdict", "invalid") &&
             checker != f->checker && others->parts.count < FINDINGS_MAX)
             finding_other(others, p, checker);
+    finding_add_all(d, p);
 }

@@ -13,7 +13,7 @@
 
 #define NEXT_COMMIT_DIGITS 12
 
-/* Adds "BEFORE" "BUNDLE" "AFTER" as a command. run.js knows the two classes. */
+/* Adds "BEFORE" "BUNDLE" "AFTER" as a command. commands.js knows the class. */
 static void
 next_add_command(struct doc *line, const struct page *p, const char *before,
                  const char *after)
@@ -26,7 +26,8 @@ next_add_command(struct doc *line, const struct page *p, const char *before,
     doc_add(command, DOC_PLAIN, "%s", after);
     if (path != NULL)
         return;
-    doc_mark(bundle, NULL, "bundle");
+    bundle->kind = DOC_PATH;
+    string_set(&bundle->target, p->dir);
     doc_mark(doc_add(line, DOC_DIM, " in the run's directory"), NULL, "here");
 }
 
@@ -43,7 +44,7 @@ next_can_shrink(const struct page *p)
     CLEANUP_FREE char *path = xasprintf("%s/plan.json", p->dir);
     json_auto_t *plan = json_load_file(path, 0, NULL);
 
-    return p->blamed != NULL &&
+    return p->blamed != NULL && !verdict_is_canary(p) &&
            json_array_size(json_object_get(plan, "faults")) > 0;
 }
 
@@ -64,9 +65,7 @@ next_add_history(struct doc *line, const struct page *p)
 void
 next_add_first(struct doc *root, const struct page *p)
 {
-    CLEANUP_FREE char *id =
-        xasprintf(PAGE_FINDING "%s", json_get_text(p->diagnosis, "checker"));
-    struct doc *line = doc_mark(doc_fact(root, "next", NULL), id, NULL);
+    struct doc *line = doc_mark(doc_fact(root, "next", NULL), "next", NULL);
 
     if (next_is_exact(p))
         next_add_command(line, p, "ordeal replay ",
@@ -129,7 +128,8 @@ next_add_parent(struct doc *root, const struct page *p)
     const json_t *state = p->source->parent_state;
 
     doc_only(line, DOC_PAGE);
-    buf_printf(&line->text, "%s \u00b7 run %s", p->manifest->scenario ?: "?",
+    buf_printf(&line->text, "%s on %s nodes \u00b7 run %s",
+               p->manifest->scenario ?: "?", p->manifest->provider ?: "?",
                p->manifest->run ?: "?");
     if (state == NULL)
         return;

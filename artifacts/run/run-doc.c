@@ -100,6 +100,7 @@ run_doc_new(const struct run_source *source)
     suspects_report(d.root, source->suspects ?: p.manifest->analysis.suspects);
     if (files) {
         run_add_plots(d.root, &p);
+        page_history(d.root, &p);
         details_add_errors(d.root, &p);
         details_add_all(d.root, &p);
         page_data(doc_buf(d.root, DOC_FIGURE), &p);

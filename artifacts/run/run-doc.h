@@ -27,6 +27,7 @@ struct run_source {
     /* How commands name the bundle. NULL suits a file inside it, which may be
      * moved: its commands have ".", and a page replaces that by its place. */
     const char *path;
+    bool is_served; /* its page may link to what only a server has */
     /* The directory of its gate or hunt, and the state there; or NULL. */
     const char *parent;
     const json_t *parent_state;

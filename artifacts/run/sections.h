@@ -7,6 +7,7 @@
 
 /* ---- verdict.c: what a terminal shows too ---- */
 
+bool verdict_is_canary(const struct page *p);
 void verdict_add_title(struct doc *root, const struct page *p);
 /* What was found, the next command, and the promises that were broken. */
 void verdict_add_story(struct doc *root, const struct page *p);

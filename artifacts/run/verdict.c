@@ -43,7 +43,7 @@ verdict_width(const struct page *p)
 
 /* A gate names its canaries so, and writes their scenarios as JSON. A user's
  * scenario of such a name is one only if it breaks the system too. */
-static bool
+bool
 verdict_is_canary(const struct page *p)
 {
     CLEANUP_FREE char *path = xasprintf("%s/scenario.yaml", p->dir);
@@ -61,10 +61,15 @@ verdict_add_heading(struct doc *root, const struct page *p)
 {
     const char *scenario = p->manifest->scenario ?: "?";
     const char *anomaly = json_get_string(p->diagnosis, "anomaly");
-    CLEANUP_FREE char *class = xasprintf("badge %s", verdict_status(p));
+    bool is_wanted =
+        p->manifest->status == STATUS_VIOLATION && verdict_is_canary(p);
+    CLEANUP_FREE char *class =
+        xasprintf("badge %s%s", verdict_status(p), is_wanted ? " wanted" : "");
 
     doc_mark(root, "verdict", NULL);
-    doc_mark(doc_add(root, DOC_PLAIN, "%s", verdict_status(p)), NULL, class);
+    doc_mark(doc_add(root, DOC_PLAIN, "%s",
+                     is_wanted ? "canary detected" : verdict_status(p)),
+             NULL, class);
     doc_only(doc_add(root, DOC_PLAIN, " %s",
                      json_get_string_or(p->diagnosis, "headline", scenario)),
              DOC_PAGE);
@@ -226,6 +231,9 @@ verdict_reason_media(const struct page *p, const struct manifest_reason *reason)
 
     if (reason->cause == CAUSE_EVIDENCE && !verdict_shows_evidence(p))
         return DOC_FILES;
+    if (reason->cause == CAUSE_EVIDENCE &&
+        p->manifest->status == STATUS_VIOLATION)
+        return DOC_TEXT | DOC_MARKDOWN;
     if (reason->status != STATUS_VIOLATION || reason->cause != CAUSE_CHECKER)
         return DOC_ALL;
     return DOC_LOG | DOC_MARKDOWN |

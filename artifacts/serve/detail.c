@@ -9,7 +9,6 @@
 #include "artifacts/phases.h"
 #include "artifacts/serve/files.h"
 #include "artifacts/serve/view.h"
-#include "artifacts/watch.h"
 #include "base/arena.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
@@ -18,46 +17,27 @@
 /* A larger history would hold up all pages; its bundle has a page of its own.
  */
 #define DETAIL_HISTORY_BYTES_MAX (200 << 20)
-#define LIVE_COLUMNS 120u
-#define LIVE_LINES 40u
 
 /* ---- one ---- */
 
 static void
-detail_row(struct view *v, const char *name, const char *value)
+detail_add_files(struct doc *root, const char *dir, const json_t *files)
 {
-    if (*value == '\0')
-        return;
-    buf_printf(v->out, "<dt>%s</dt><dd>", name);
-    text_xml(v->out, value);
-    buf_puts(v->out, "</dd>\n");
-}
-
-static void
-detail_files(struct view *v, const char *path, const json_t *files)
-{
+    struct doc *table =
+        doc_table(doc_add(root, DOC_FOLD, "All files"), "files", "file|>size");
     const json_t *file;
     size_t i;
 
-    if (json_array_size(files) == 0)
-        return;
-    buf_puts(v->out, "<details><summary>All files</summary>\n<table "
-                     "class=\"runs\"><thead><tr><th>file</th><th>size</th></tr>"
-                     "</thead><tbody>\n");
-    json_array_foreach ((json_t *)files, i, file) {
+    json_array_foreach (files, i, file) {
         const char *name = json_get_string_or(file, "path", "?");
+        CLEANUP_FREE char *path = xasprintf("%s/%s", dir, name);
+        struct doc *row = doc_row(table);
 
-        buf_puts(v->out, "<tr><td><a href=\"/runs/");
-        view_link(v->out, path);
-        buf_puts(v->out, "/");
-        view_link(v->out, name);
-        buf_puts(v->out, "\">");
-        text_xml(v->out, name);
-        buf_puts(v->out, "</a></td><td class=\"n\">");
-        view_bytes(v->out, json_get_int(file, "size"));
-        buf_puts(v->out, "</td></tr>\n");
+        /* A link to report.html would lead to this page. */
+        doc_link(doc_cell(row, NULL), string_is(name, PAGE_FILE) ? NULL : path,
+                 "%s", name);
+        view_bytes(&doc_cell(row, NULL)->text, json_get_int(file, "size"));
     }
-    buf_puts(v->out, "</tbody></table></details>\n");
 }
 
 static void
@@ -92,22 +72,6 @@ detail_links(struct view *v, const char *path, const char *scenario,
     buf_puts(v->out, "\">Its trend</a></p>\n");
 }
 
-/* What 'ordeal watch' shows on a terminal. */
-static void
-detail_live(struct view *v, const char *path)
-{
-    CLEANUP_FREE char *dir = xasprintf("%s/%s", runs_index_dir(v->index), path);
-    json_auto_t *look = watch_look(dir, NULL);
-    struct buf text;
-
-    buf_init(&text, WATCH_BYTES_MAX);
-    watch_render(look, LIVE_COLUMNS, LIVE_LINES, &text);
-    buf_puts(v->out, "<pre class=\"live\" tabindex=\"0\">");
-    text_xml(v->out, buf_text(&text));
-    buf_puts(v->out, "</pre>\n");
-    buf_release(&text);
-}
-
 /* Loads the gate or hunt that has the run. */
 static void
 detail_find_parent(struct view *v, const char *path, struct campaign *ret)
@@ -127,6 +91,16 @@ detail_find_parent(struct view *v, const char *path, struct campaign *ret)
     sqlite3_finalize(row);
 }
 
+bool
+view_can_read(struct view *v, const char *path, const json_t *files)
+{
+    CLEANUP_FREE char *dir = xasprintf("%s/%s", runs_index_dir(v->index), path);
+
+    return json_get_int(json_array_find(files, "path", BUNDLE_HISTORY),
+                        "size") <= DETAIL_HISTORY_BYTES_MAX &&
+           files_are_plain(dir);
+}
+
 /* Returns false if the run has no report that can be made here. */
 static bool
 detail_report(struct view *v, const char *path, const json_t *files)
@@ -138,9 +112,7 @@ detail_report(struct view *v, const char *path, const json_t *files)
     CLEANUP(run_doc_release) struct run_doc d = {0};
     CLEANUP(manifest_release) struct manifest manifest = {0};
 
-    if (json_get_int(json_array_find(files, "path", BUNDLE_HISTORY), "size") >
-            DETAIL_HISTORY_BYTES_MAX ||
-        !files_are_plain(dir))
+    if (!view_can_read(v, path, files))
         return false;
     manifest = manifest_load(dir);
     if (!manifest.found)
@@ -150,12 +122,13 @@ detail_report(struct view *v, const char *path, const json_t *files)
     d = run_doc_new(&(struct run_source){.dir = dir,
                                          .manifest = &manifest,
                                          .path = dir,
+                                         .is_served = true,
                                          .parent = parent_dir,
                                          .parent_state = parent.state});
     title = run_title(&manifest);
     view_begin(v, title);
+    detail_add_files(d.root, dir, files);
     view_report(v, d.root);
-    detail_files(v, path, files);
     detail_links(v, path, manifest.scenario ?: "", files);
     buf_puts(v->out, "<script src=\"/report.js\"></script>\n");
     view_foot(v);
@@ -176,6 +149,8 @@ detail_state(struct view *v, const char *path, const json_t *files)
         " phase, fault, reason, " RESULT_SQL
         ", scenario, canary FROM run WHERE path = ?1",
         &path, 1);
+    CLEANUP_FREE char *dir = xasprintf("%s/%s", runs_index_dir(v->index), path);
+    CLEANUP(doc_free_p) struct doc *d = doc_new();
 
     if (sqlite3_step(row) != SQLITE_ROW) {
         sqlite3_finalize(row);
@@ -187,23 +162,23 @@ detail_state(struct view *v, const char *path, const json_t *files)
     buf_puts(v->out, "<section id=\"run\" data-live>\n<p>");
     view_status(v, runs_index_text(row, 11));
     buf_puts(v->out, "</p>\n");
-    if (strcmp(runs_index_text(row, 11), "abandoned") == 0)
-        buf_puts(v->out, "<p>Its driver died: <code>ordeal recover</code> "
-                         "finishes the bundle.</p>\n");
+    if (string_is(runs_index_text(row, 11), "running"))
+        view_add_live(d, dir);
+    if (string_is(runs_index_text(row, 11), "abandoned"))
+        doc_add(doc_add(d, DOC_PARAGRAPH,
+                        "Its driver died. This finishes the bundle: "),
+                DOC_COMMAND, "ordeal recover");
     if (*runs_index_text(row, 13) != '\0')
-        html_put(v->out, "<p>", PAGE_CANARY, "</p>\n");
-    detail_links(v, path, runs_index_text(row, 12), files);
-    buf_puts(v->out, "<dl>\n");
+        doc_add(d, DOC_PARAGRAPH, PAGE_CANARY);
     for (unsigned i = 0; i < ARRAY_LEN(names); i++) {
         const char *text = runs_index_text(row, (int)i);
 
-        detail_row(v, names[i],
-                   strcmp(names[i], "phase") == 0 ? phase_label(text) : text);
+        doc_fact(d, names[i], "%s",
+                 string_is(names[i], "phase") ? phase_label(text) : text);
     }
-    buf_puts(v->out, "</dl>\n");
-    if (strcmp(runs_index_text(row, 11), "running") == 0)
-        detail_live(v, path);
-    detail_files(v, path, files);
+    detail_add_files(d, dir, files);
+    view_report(v, d);
+    detail_links(v, path, runs_index_text(row, 12), files);
     buf_puts(v->out, "</section>\n");
     view_foot(v);
     sqlite3_finalize(row);

@@ -127,6 +127,8 @@ row_bind_words(sqlite3_stmt *s, const struct manifest *m,
     row_find_words(m->analysis.suspects, &words);
     FOR_EACH (reason, m->reasons)
         strings_append(&words, reason->text);
+    FOR_EACH (fault, m->faults)
+        strings_add(&words, fault->fault);
     FOR_EACH (p, r->properties)
         if (p->state == PROPERTY_VIOLATED && p->text != NULL)
             strings_append(&words, p->text);

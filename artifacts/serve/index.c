@@ -42,7 +42,7 @@ static const char part_attempts_sql[] = {
 static const char part_mark_sql[] = {
 #embed "index-mark.sql"
     , 0};
-#define INDEX_VERSION 5 /* of the tables; part of the file's name */
+#define INDEX_VERSION 6 /* of the tables; part of the file's name */
 #define INDEX_BUSY_MS 30000
 #define MANIFEST_BYTES_MAX (64u << 20)
 /* A larger bundle would hold up a page while its history is read. */

@@ -66,8 +66,9 @@ list_choice(struct view *v, const char *name, const char *all, const char *sql)
     sqlite3_stmt *row = runs_index_prepare(v->index, sql, NULL, 0);
 
     buf_printf(v->out,
-               "<label>%s <select name=\"%s\"><option value=\"\">%s</option>",
-               name, name, all);
+               "<label>%s <select id=\"choose-%s\" name=\"%s\" "
+               "data-live><option value=\"\">%s</option>",
+               name, name, name, all);
     while (sqlite3_step(row) == SQLITE_ROW) {
         const char *value = runs_index_text(row, 0);
 
@@ -259,8 +260,8 @@ view_list(struct view *v)
     buf_puts(v->out, "<p class=\"dim\">in ");
     text_xml(v->out, runs_index_dir(v->index));
     buf_puts(v->out, "</p>\n");
-    buf_puts(v->out, buf_text(&overview));
     list_running(v);
+    buf_puts(v->out, buf_text(&overview));
     buf_puts(v->out, any ? "<h2>Runs</h2>\n" : "");
     list_form(v);
     buf_puts(v->out, "<section id=\"runs\" data-live>\n");

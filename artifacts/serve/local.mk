@@ -8,6 +8,7 @@ libordeal_serve_a_SOURCES = \
 	%D%/index.c %D%/index.h \
 	%D%/index-row.c %D%/index-row.h \
 	%D%/list.c \
+	%D%/live.c \
 	%D%/overview.c \
 	%D%/plain-runs.c %D%/plain-runs.h \
 	%D%/series.c %D%/series.h \

@@ -95,12 +95,12 @@ overview_sentence(struct view *v, const struct campaign *s)
     }
 }
 
-/* Returns the page of the newest run with the finding, or NULL. The caller
- * frees. */
-static char *
-overview_find_page(struct view *v, const struct tracked_finding *f)
+/* Adds the newest run with the signature, if there is one. */
+static void
+overview_find_witness(struct view *v, const char *system, const char *signature,
+                      struct texts *bundles)
 {
-    const char *texts[] = {f->system, f->signature};
+    const char *texts[] = {system, signature};
     sqlite3_stmt *row = runs_index_prepare(
         v->index,
         "SELECT path FROM run WHERE system = ?1 AND coalesce(bug, '') = ''"
@@ -108,13 +108,12 @@ overview_find_page(struct view *v, const struct tracked_finding *f)
         " AND instr(char(10) || words || char(10), char(10) || ?2 || char(10))"
         " ORDER BY started DESC LIMIT 1",
         texts, 2);
-    char *page = sqlite3_step(row) != SQLITE_ROW
-                     ? NULL
-                     : xasprintf("%s/%s/" PAGE_FILE, runs_index_dir(v->index),
-                                 runs_index_text(row, 0));
 
+    if (sqlite3_step(row) == SQLITE_ROW &&
+        DICT_GET(*bundles, signature) == NULL)
+        DICT_PUT(*bundles, signature)->text = xasprintf(
+            "%s/%s", runs_index_dir(v->index), runs_index_text(row, 0));
     sqlite3_finalize(row);
-    return page;
 }
 
 static void
@@ -122,7 +121,7 @@ overview_findings(struct view *v, const struct campaign *s,
                   const struct tracked *tracked)
 {
     CLEANUP(doc_free_p) struct doc *d = doc_new();
-    CLEANUP(strings_release) struct strings pages = {0};
+    CLEANUP(texts_release) struct texts bundles = {0};
     CLEANUP_FREE char *commit =
         xasprintf("%.12s", json_get_text(s->state, "commit"));
 
@@ -135,9 +134,9 @@ overview_findings(struct view *v, const struct campaign *s,
     }
     held_report_checks(d, json_object_get(s->state, "properties"));
     FOR_EACH (f, tracked->findings)
-        if ((f->page = overview_find_page(v, f)) != NULL)
-            LIST_ADD(pages, (char *)f->page);
-    tracked_report(d, tracked, false);
+        FOR_EACH (signature, f->signatures)
+            overview_find_witness(v, f->system, signature, &bundles);
+    tracked_report(d, tracked, false, &bundles);
     view_report(v, d);
 }
 
@@ -171,7 +170,8 @@ overview_gate_counts(struct buf *out, const json_t *gate)
     size_t i;
 
     json_array_foreach (rows, i, row) {
-        if (json_get_string(row, "canary") == NULL)
+        if (json_get_string(row, "canary") == NULL ||
+            json_array_size(json_object_get(row, "attempts")) == 0)
             continue;
         canaries++;
         detected += json_get_is(row, "status", "passed");

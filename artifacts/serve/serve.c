@@ -54,7 +54,7 @@ struct serve {
     int dir;
     char *name;
     int64_t looked_ns;
-    char *style, *script;
+    char *style, *script, *own_script;
     serve_gate_reader *read_gate;
     struct serve_tracker tracker;
 };
@@ -257,6 +257,8 @@ serve_run(struct serve *s, struct MHD_Connection *c, struct view *v,
     /* A bundle's own report.html links to that of its gate or hunt. */
     if (view_put_page_url(v, rest, &campaign))
         return serve_redirect(c, buf_text(&campaign));
+    if (view_is_campaign_file(v, rest))
+        return serve_file(s, c, v, rest, false);
     do {
         file = strchr(file, '/');
         if (file == NULL)
@@ -271,6 +273,9 @@ serve_run(struct serve *s, struct MHD_Connection *c, struct view *v,
     files = files_list(s->dir, path, &finished);
     if (*file == '\0') {
         view_run(v, path, files);
+        result = serve_page(c, MHD_HTTP_OK, v);
+    } else if (string_is(file, PAGE_HISTORY) && view_can_read(v, path, files)) {
+        view_history(v, path);
         result = serve_page(c, MHD_HTTP_OK, v);
     } else if (json_array_find(files, "path", file) != NULL) {
         result = serve_file(s, c, v, rest, strcmp(file, PAGE_FILE) == 0);
@@ -346,7 +351,7 @@ serve_route(struct serve *s, struct MHD_Connection *c, struct view *v,
     if (strcmp(url, "/style.css") == 0)
         return serve_text(c, "text/css; charset=utf-8", s->style);
     if (strcmp(url, "/serve.js") == 0)
-        return serve_text(c, "text/javascript; charset=utf-8", part_serve_js);
+        return serve_text(c, "text/javascript; charset=utf-8", s->own_script);
     if (strcmp(url, "/report.js") == 0)
         return serve_text(c, "text/javascript; charset=utf-8", s->script);
     if (strcmp(url, "/plots.js") == 0)
@@ -479,6 +484,7 @@ serve_start(const struct serve_options *o, struct error *err)
     s->tracker = o->tracker;
     s->read_gate = o->read_gate;
     s->script = page_script();
+    s->own_script = xasprintf("%s%s", page_parts.commands_js, part_serve_js);
     s->name = o->name == NULL ? NULL : xstrdup(o->name);
     s->style = xasprintf("%s%s%s", page_parts.uplot_css, page_parts.page_css,
                          part_serve_css);
@@ -518,6 +524,7 @@ serve_stop(struct serve *s)
     runs_index_free(s->index);
     free(s->style);
     free(s->script);
+    free(s->own_script);
     free(s->name);
     free(s);
 }

@@ -33,6 +33,8 @@
   const replace = (old, fresh) => {
     const before = controls(old), active = document.activeElement;
     old.replaceWith(document.adoptNode(fresh));
+    if (old.tagName === "SELECT") fresh.value = old.value;
+    if (old === active) fresh.focus({ preventScroll: true });
     for (const [name, e] of controls(fresh)) {
       const was = before.get(name);
       if (!was) continue;
@@ -74,7 +76,7 @@
     }
     document.body.classList.toggle("old", away.isConnected);
     looking = false;
-    timer = setTimeout(look, document.querySelector("#running tr, [data-live] .running")
+    timer = setTimeout(look, document.querySelector("#running tr, [data-live] .running, progress")
       ? BUSY_MS : QUIET_MS);
   };
   if (document.querySelector("section[data-live]")) {
@@ -96,6 +98,7 @@
   const colour = name =>
     getComputedStyle(document.documentElement).getPropertyValue("--" + name);
   const time = rows.map(r => Date.parse(r.dataset.time) / 1000);
+  const utc = t => new Date(t * 1000).toISOString().slice(0, 16).replace("T", " ");
   const passed = rows.map(r => r.dataset.status === "passed");
   /** @type {any[]} */
   const plots = [];
@@ -149,7 +152,7 @@
       legend: { show: false },
       cursor: { sync: { key: "runs" } },
       scales: { y: { range: (_, least, most) => [0, most > 0 ? most * 1.1 : 1] } },
-      axes: [axis, { ...axis, size: 60 }],
+      axes: [{ ...axis, values: (_, times) => times.map(utc), space: 140 }, { ...axis, size: 60 }],
       series: [{}, { label: title, stroke: () => colour("dim"), width: 1,
                      points: { show: marks } }],
     }, [time, values], box));

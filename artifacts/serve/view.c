@@ -175,6 +175,24 @@ view_put_page_url(struct view *v, const char *file, struct buf *url)
     return found;
 }
 
+bool
+view_is_campaign_file(struct view *v, const char *file)
+{
+    sqlite3_stmt *row = runs_index_prepare(
+        v->index,
+        "SELECT 1 FROM campaign WHERE instr(?1, path || '/') = 1 AND"
+        " (substr(?1, length(path) + 2) GLOB 'finding-[0-9]/scenario.yaml' OR"
+        " substr(?1, length(path) + 2) GLOB 'finding-[0-9][0-9]/scenario.yaml' "
+        "OR"
+        " substr(?1, length(path) + 2) IN ('gate.json', 'hunt.json',"
+        " 'junit.xml', 'ledger.jsonl', 'metrics.prom'))",
+        &file, 1);
+    bool found = sqlite3_step(row) == SQLITE_ROW;
+
+    sqlite3_finalize(row);
+    return found;
+}
+
 /* Appends the address of a file of a run, if the server gives it out. */
 static void
 view_run_url(struct view *v, const char *run, const char *file, struct buf *url)
@@ -182,7 +200,8 @@ view_run_url(struct view *v, const char *run, const char *file, struct buf *url)
     bool finished, is_page = string_is(file, PAGE_FILE);
     json_auto_t *files = is_page ? NULL : files_list(v->dir, run, &finished);
 
-    if (!is_page && json_array_find(files, "path", file) == NULL)
+    if (!is_page && !string_is(file, PAGE_HISTORY) &&
+        json_array_find(files, "path", file) == NULL)
         return;
     buf_puts(url, "/runs/");
     view_link(url, run);
@@ -211,7 +230,10 @@ view_url(void *view, const char *path)
         " WHERE instr(?2, path || '/') = 1",
         texts, 2);
 
-    if (sqlite3_step(row) == SQLITE_ROW) {
+    if (view_is_campaign_file(v, file)) {
+        buf_puts(&url, "/runs/");
+        view_link(&url, file);
+    } else if (sqlite3_step(row) == SQLITE_ROW) {
         const char *kind = runs_index_text(row, 0);
         const char *owner = runs_index_text(row, 1);
 

@@ -85,6 +85,12 @@ void view_trends(struct view *v);
 void view_compare(struct view *v);
 /* A run by its path; its files are those of 'files', [{"path","size"}]. */
 void view_run(struct view *v, const char *path, const json_t *files);
+/* Returns whether its bundle is small and plain enough to be read here. */
+bool view_can_read(struct view *v, const char *path, const json_t *files);
+/* The events of such a run that the query asks for, by 'text' and 'from'. */
+void view_history(struct view *v, const char *path);
+/* Adds the progress, the faults and the nodes of a run that has not ended. */
+void view_add_live(struct doc *root, const char *dir);
 void view_gates(struct view *v);
 void view_hunts(struct view *v);
 /* One "gate" or "hunt" by its name. Returns false if there is none. */
@@ -103,6 +109,8 @@ void view_campaign_link(struct view *v, const struct campaign *s);
 /* Appends the address of the gate or hunt that has 'file' as its report.html.
  * Returns whether there is one. */
 bool view_put_page_url(struct view *v, const char *file, struct buf *url);
+/* Returns whether 'file' is one of a gate or hunt that the server gives out. */
+bool view_is_campaign_file(struct view *v, const char *file);
 /* Appends "4 of 10 rows passed, 6 did not run". */
 void view_row_counts(struct buf *out, const json_t *gate);
 /* Returns the report of a campaign, or NULL if it cannot be read. */

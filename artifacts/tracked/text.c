@@ -5,7 +5,9 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "artifacts/doc/writer.h"
 #include "artifacts/page/html.h"
+#include "artifacts/page/page.h"
 #include "artifacts/tracked/tracked.h"
 #include "base/text/quote.h"
 
@@ -163,8 +165,20 @@ tracked_draw_night(struct buf *out, const struct tracked_night *n)
         buf_puts(out, ">\u00b7</span>");
 }
 
+static void
+tracked_add_signature(struct doc *line, const char *signature,
+                      const struct texts *bundles)
+{
+    const struct named_text *bundle = DICT_GET(*bundles, signature);
+
+    if (bundle != NULL)
+        line = page_link_witness(line, bundle->text, signature);
+    doc_add(line, DOC_CODE, "%s", signature);
+}
+
 struct doc *
-tracked_report_finding(struct doc *parent, const struct tracked_finding *f)
+tracked_report_finding(struct doc *parent, const struct tracked_finding *f,
+                       const struct texts *bundles)
 {
     const char *state = tracked_state_names[f->state];
     struct doc *item = doc_item(parent, state, NULL), *line;
@@ -173,12 +187,12 @@ tracked_report_finding(struct doc *parent, const struct tracked_finding *f)
 
     doc_only(doc_add(item, DOC_TAG, "%s", state), DOC_FILES);
     doc_only(doc_add(item, DOC_PLAIN, " "), DOC_FILES);
-    doc_add(f->page == NULL ? item : doc_link(item, f->page, NULL), DOC_CODE,
-            "%s", f->signature);
+    tracked_add_signature(item, f->signature, bundles);
     FOR_EACH (signature, f->signatures)
         if (!string_is(signature, f->signature))
-            doc_add(doc_only(doc_add(item, DOC_PARAGRAPH, NULL), DOC_FILES),
-                    DOC_CODE, "%s", signature);
+            tracked_add_signature(
+                doc_only(doc_add(item, DOC_PARAGRAPH, "also "), DOC_FILES),
+                signature, bundles);
     strip = doc_buf(item, DOC_FIGURE);
     buf_puts(strip, "<div class=\"nights-strip\">");
     FOR_EACH (night, f->nights)
@@ -193,7 +207,8 @@ tracked_report_finding(struct doc *parent, const struct tracked_finding *f)
 }
 
 struct doc *
-tracked_report(struct doc *parent, const struct tracked *t, bool of_gate)
+tracked_report(struct doc *parent, const struct tracked *t, bool of_gate,
+               const struct texts *bundles)
 {
     struct doc *all =
         doc_mark(doc_add(parent, DOC_SECTION, NULL), NULL, "tracked");
@@ -207,9 +222,9 @@ tracked_report(struct doc *parent, const struct tracked *t, bool of_gate)
         if (f->state == TRACKED_FIXED && !needed &&
             fixed++ >= TRACKED_FIXED_SHOWN) {
             more = more ?: doc_add(all, DOC_FOLD, "more fixed findings");
-            tracked_report_finding(doc_only(more, DOC_FILES), f);
+            tracked_report_finding(doc_only(more, DOC_FILES), f, bundles);
         } else {
-            doc_only(tracked_report_finding(all, f),
+            doc_only(tracked_report_finding(all, f, bundles),
                      needed ? DOC_ALL : DOC_FILES);
         }
     }
@@ -223,9 +238,9 @@ tracked_report(struct doc *parent, const struct tracked *t, bool of_gate)
     doc_only(doc_mark(legend, NULL, "dim"), DOC_FILES);
     if (t->findings.count > 0)
         doc_only(doc_add(legend, DOC_PLAIN,
-                         " A box is a gate or hunt, oldest first: \u2717 "
-                         "failed, a number counts the passes of all scenarios "
-                         "that showed it, \u00b7 not seen."),
+                         " Each box is one of them, oldest first: \u2717 it "
+                         "had the bug; 4: four retests passed; \u00b7 it "
+                         "neither had the bug nor retested it."),
                  DOC_PAGE);
     return all;
 }
@@ -246,39 +261,89 @@ tracked_find_urgent(const struct tracked *t, const char *signature)
     return urgent;
 }
 
+/* Evidence counts only in the output directory that has the record. */
 static struct doc *
-tracked_add_step(struct doc *parent, const char *label, const char *command,
-                 const char *purpose)
+tracked_add_command(struct doc *line, const struct tracked_finding *f,
+                    const struct tracked_step *step, const char *dir)
 {
-    struct doc *step = doc_fact(parent, label, NULL);
+    CLEANUP_FREE char *file = xasprintf("%s/%s", dir, step->file ?: "");
+    CLEANUP_FREE char *output = xasprintf("%s/%s", dir, f->output ?: "");
+    struct doc *command = doc_add(line, DOC_COMMAND, "%s", step->program);
 
-    if (command != NULL) {
-        doc_add(step, DOC_COMMAND, "%s", command);
-        doc_only(doc_add(step, DOC_DIM, " %s", purpose), DOC_FILES);
+    if (step->file == NULL)
+        return command;
+    doc_add(command, DOC_PLAIN, " ");
+    doc_path(command, file);
+    doc_add(command, DOC_PLAIN, "%s", step->options);
+    if (f->output != NULL)
+        doc_output(command, output);
+    return command;
+}
+
+char *
+tracked_command(const struct tracked_finding *f,
+                const struct tracked_step *step, const char *dir)
+{
+    CLEANUP(doc_free_p) struct doc *d = doc_new();
+
+    return doc_line(tracked_add_command(d, f, step, dir), DOC_LOG);
+}
+
+static void
+tracked_add_step(struct doc *parent, const struct tracked_finding *f,
+                 const struct tracked_step *step, const char *dir)
+{
+    static const char *const purposes[] = {
+        [TRACKED_SHRINK] = "finds the faults that it needs",
+        [TRACKED_BISECT] = "finds the commit that brought it",
+        [TRACKED_RETEST] = "shows whether it is fixed"};
+    struct doc *fact =
+        doc_fact(parent, tracked_action_names[step->action], NULL);
+
+    if (step->action == TRACKED_BISECT && f->unbuilt != NULL) {
+        buf_printf(&fact->text,
+                   "git does not track %s, so add the key 'build' to "
+                   "system.yaml, with the command that makes it. Then run:",
+                   f->unbuilt);
+        fact = doc_add(fact, DOC_PARAGRAPH, NULL);
     }
-    return step;
+    tracked_add_command(fact, f, step, dir);
+    doc_only(doc_add(fact, DOC_DIM, " %s", purposes[step->action]), DOC_FILES);
+    if (step->action == TRACKED_RETEST)
+        doc_add(fact, DOC_PARAGRAPH, "%sit takes up to about %" PRId64 " min",
+                !f->build_failed ? ""
+                : f->bad_commit == NULL
+                    ? "run that after the fix; "
+                    : "run that after the fix is committed; ",
+                ((f->retest_here_s ?: f->retest_s) + 59) / 60);
+    else if (step->action == TRACKED_SHRINK && f->steps.count > 0 &&
+             step != f->steps.items[0])
+        doc_add(fact, DOC_PARAGRAPH,
+                "optional: a smaller scenario helps to find the cause");
+    else if (step->action == TRACKED_SHRINK && f->nights.count > 0 &&
+             f->nights.items[f->nights.count - 1]->failed > 1)
+        doc_add(fact, DOC_PARAGRAPH,
+                "that is the shortest of the runs with this finding");
 }
 
 void
-tracked_report_next(struct doc *parent, const struct tracked_finding *f)
+tracked_report_next(struct doc *parent, const struct tracked_finding *f,
+                    const char *dir)
 {
-    struct doc *shrink;
-
     if (f == NULL || f->retest == NULL)
         return;
-    shrink = tracked_add_step(parent, "shrink", f->shrink,
-                              "finds the faults that it needs");
-    if (f->shrink != NULL && f->nights.count > 0 &&
-        f->nights.items[f->nights.count - 1]->failed > 1)
-        doc_add(shrink, DOC_PARAGRAPH,
-                "that is the shortest of the runs with this finding");
-    tracked_add_step(parent, "bisect", f->bisect,
-                     "finds the commit that brought it");
-    doc_add(tracked_add_step(parent, "retest", f->retest,
-                             "shows whether it is fixed"),
-            DOC_PARAGRAPH, "%sit takes up to about %" PRId64 " min",
-            f->build_failed ? "run that after the fix; " : "",
-            (f->retest_s + 59) / 60);
+    FOR_EACH (step, f->steps)
+        tracked_add_step(parent, f, step, dir);
+    /* Older releases stored only whole commands. */
+    for (enum tracked_action a = 0; f->steps.count == 0 && a <= TRACKED_RETEST;
+         a++) {
+        char *whole = (char *[]){f->shrink, f->bisect, f->retest}[a];
+
+        if (whole != NULL)
+            tracked_add_step(
+                parent, f,
+                &(struct tracked_step){.action = a, .program = whole}, dir);
+    }
 }
 
 void

@@ -6,6 +6,8 @@
 const char *const tracked_state_names[] = {"returned", "open", "accepted",
                                            "fixed", NULL};
 
+const char *const tracked_action_names[] = {"shrink", "bisect", "retest", NULL};
+
 #define TEXT(m) MEMBER(m, .never_null = true)
 
 #define SCHEMA_OF struct tracked_night
@@ -14,23 +16,31 @@ static const struct schema night_schema =
            MEMBER(passed));
 #undef SCHEMA_OF
 
+#define SCHEMA_OF struct tracked_step
+static const struct schema step_schema =
+    SCHEMA(MEMBER_WORD(action, tracked_action_names), TEXT(program),
+           MEMBER(file), TEXT(options));
+#undef SCHEMA_OF
+
 #define SCHEMA_OF struct tracked_finding
-const struct schema tracked_finding_schema =
-    SCHEMA(TEXT(id), TEXT(system), TEXT(signature), MEMBER(signatures),
-           MEMBER_WORD(state, tracked_state_names), MEMBER_SPARSE(stray),
-           MEMBER(failed_now), MEMBER_SPARSE(tested_now), MEMBER(build_failed),
-           MEMBER_SPARSE(uncommitted), MEMBER_SPARSE(outdated_entry),
-           MEMBER(link), TEXT(first_seen), TEXT(last_seen), MEMBER(bad_commit),
-           MEMBER(good_commit), MEMBER(good_at), MEMBER(scenario),
-           MEMBER(obstacle), MEMBER(failed), MEMBER(runs), MEMBER(passed),
-           MEMBER(needed), MEMBER_SPARSE(retest_s), MEMBER(shrink),
-           MEMBER(bisect), MEMBER(retest), MEMBER_LIST(nights, night_schema));
+const struct schema tracked_finding_schema = SCHEMA(
+    TEXT(id), TEXT(system), TEXT(signature), MEMBER(signatures),
+    MEMBER_WORD(state, tracked_state_names), MEMBER_SPARSE(stray),
+    MEMBER(failed_now), MEMBER_SPARSE(tested_now), MEMBER(build_failed),
+    MEMBER_SPARSE(uncommitted), MEMBER_SPARSE(outdated_entry), MEMBER(link),
+    TEXT(first_seen), TEXT(last_seen), MEMBER(bad_commit), MEMBER(good_commit),
+    MEMBER(good_at), MEMBER(scenario), MEMBER(obstacle), MEMBER(failed),
+    MEMBER(runs), MEMBER(passed), MEMBER(needed), MEMBER_SPARSE(retest_s),
+    MEMBER(shrink), MEMBER(bisect), MEMBER(retest),
+    MEMBER_LIST(steps, step_schema, .sparse = true), MEMBER(output),
+    MEMBER(unbuilt), MEMBER_SPARSE(retest_here_s),
+    MEMBER_LIST(nights, night_schema));
 #undef SCHEMA_OF
 
 #define SCHEMA_OF struct tracked_record
 const struct schema tracked_record_schema =
     SCHEMA(MEMBER(earlier_gates), MEMBER(earlier_hunts), MEMBER(other_branches),
-           MEMBER_SPARSE(shallow), MEMBER(damaged));
+           MEMBER_SPARSE(shallow), MEMBER(commit), MEMBER(damaged));
 #undef SCHEMA_OF
 
 struct tracked_keys {

@@ -32,6 +32,17 @@ struct tracked_night {
     int64_t failed, passed; /* runs */
 };
 
+enum tracked_action { TRACKED_SHRINK, TRACKED_BISECT, TRACKED_RETEST };
+extern const char *const tracked_action_names[];
+
+/* A command, in parts, so that a report finds its file wherever that is now. */
+struct tracked_step {
+    enum tracked_action action;
+    char *program; /* the words before the file */
+    char *file;    /* relative to the gate, hunt or sample */
+    char *options; /* each after a space */
+};
+
 struct tracked_finding {
     char *id, *system, *signature;
     struct strings signatures; /* all that the bug has shown */
@@ -54,14 +65,19 @@ struct tracked_finding {
     int64_t retest_s;       /* that the missing passes take in one lane */
     /* Commands for the working directory of the gate. Each may be NULL. */
     char *shrink, *bisect, *retest;
+    LIST_OF(struct tracked_step)
+    steps;                 /* the same, in the order to take them */
+    char *output;          /* that has the record, relative as a step's file */
+    char *unbuilt;         /* a program that a bisection would lack, or NULL */
+    int64_t retest_here_s; /* in the lanes of the gate's host */
     LIST_OF(struct tracked_night) nights; /* the last ones, oldest first */
-    const char *page; /* borrowed, not stored: of a run with it, or NULL */
 };
 
 struct tracked_record {
     int64_t earlier_gates, earlier_hunts;
     int64_t other_branches; /* signatures that were left out for that */
     bool shallow;           /* git cannot tell branches apart */
+    char *commit;           /* of this gate or hunt, or NULL */
     struct strings damaged; /* paths */
 };
 
@@ -116,12 +132,19 @@ void tracked_put_count(struct buf *out, const json_t *state);
 const struct tracked_finding *tracked_find_urgent(const struct tracked *t,
                                                   const char *signature);
 
+/* Returns a step as a command. 'dir' is that of the gate, hunt or sample. The
+ * caller frees. */
+char *tracked_command(const struct tracked_finding *f,
+                      const struct tracked_step *step, const char *dir);
+
 /* Each adds to a report: one finding; all of them; the commands for one, which
- * may be NULL. */
+ * may be NULL. 'bundles' has a run for each signature that it can link to. */
 struct doc *tracked_report_finding(struct doc *parent,
-                                   const struct tracked_finding *f);
+                                   const struct tracked_finding *f,
+                                   const struct texts *bundles);
 struct doc *tracked_report(struct doc *parent, const struct tracked *t,
-                           bool of_gate);
-void tracked_report_next(struct doc *parent, const struct tracked_finding *f);
+                           bool of_gate, const struct texts *bundles);
+void tracked_report_next(struct doc *parent, const struct tracked_finding *f,
+                         const char *dir);
 
 #endif

@@ -148,6 +148,10 @@ const struct key key_table[] = {
      .count_max = SYSTEM_LIST_MAX,
      .help = "Debian packages that nodes need. Local nodes use those of this "
              "host."},
+    {"build", AT_TOP, KEY_TEXT, .build = KEY_BUILD_NOTHING,
+     .help = "The shell command that makes the program from its sources, on "
+             "this host and in the directory of system.yaml. 'ordeal bisect' "
+             "runs it for each commit, and a printed retest begins with it."},
     {"uses", AT_TOP, KEY_TEXT, .shape = KEY_LIST, .count_max = SYSTEM_LIST_MAX,
      .build = KEY_BUILD_USED,
      .help = "Further paths of this host that belong to the build, and Debian "

@@ -229,7 +229,8 @@ terminal_wrap(FILE *to, const char *s, size_t width, size_t indent)
         const char *newline = command ? " \\\n" : "\n";
         size_t size = 0, room;
 
-        command |= at > 0 && strncmp(s, "ordeal ", strlen("ordeal ")) == 0;
+        command |= at > 0 && (strncmp(s, "ordeal ", strlen("ordeal ")) == 0 ||
+                              strncmp(s, "sh -ec ", strlen("sh -ec ")) == 0);
         room = command ? width - MIN(width, strlen(" \\")) : width;
         len = *s == '/' && at + gap <= hang
                   ? strlen(s)

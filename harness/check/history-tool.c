@@ -136,46 +136,6 @@ cat_key(json_t *open, const struct event *e, struct buf *scratch)
     return key;
 }
 
-static void
-line_event(struct buf *line, const struct event *e, int64_t since_ns,
-           const json_t *key)
-{
-    bool negative = since_ns < 0;
-    uint64_t us = (negative ? -(uint64_t)since_ns : (uint64_t)since_ns) /
-                  (uint64_t)NS_PER_US;
-    char time[32], process[16], id[ID128_TEXT_SIZE];
-
-    snprintf(time, sizeof(time), "%s%" PRIu64 ".%06" PRIu64 "s",
-             negative ? "-" : "", us / 1000000, us % 1000000);
-    snprintf(process, sizeof(process), "p%" PRIu32, e->process);
-    buf_printf(line, "%15s  %-5s %-4s %-7s  %-15s", time,
-               e->process == HISTORY_PROCESS_NONE ? "-" : process,
-               e->node == NULL ? "-" : e->node, event_kind_name(e->kind),
-               e->function);
-    if (!id128_is_zero(e->operation)) {
-        id128_format(e->operation, id);
-        buf_printf(line, " op=..%s", id + 24);
-    }
-    if (e->attempt != 0)
-        buf_printf(line, " a%" PRIu32, e->attempt);
-    if (e->error != NULL)
-        buf_printf(line, " error=%s", e->error);
-    if (e->position.known)
-        buf_printf(line, " @%" PRIu64 "/%" PRIu64, e->position.term,
-                   e->position.index);
-    if (key != NULL && fields_get(&e->fields, "key") == NULL)
-        buf_printf(line, " key=%s", json_get_text(key, "text"));
-    for (size_t i = 0; i < e->fields.count; i++) {
-        buf_printf(line, " %s=", e->fields.items[i].key);
-        value_text(line, &e->fields.items[i].value);
-    }
-    while (line->len > 0 && line->data[line->len - 1] == ' ')
-        line->data[--line->len] = '\0';
-    if (line->truncated)
-        buf_puts(line, "...");
-    line->data[line->len] = '\0';
-}
-
 /* Numbers stand in front when a place is shown: witnesses name them. */
 static int
 cat_put(FILE *out, const struct event *e, int64_t since_ns, const json_t *key,
@@ -196,7 +156,7 @@ cat_put(FILE *out, const struct event *e, int64_t since_ns, const json_t *key,
         if (place)
             buf_printf(line, "%c %8" PRIu64 " ",
                        e->index == filter->event ? '>' : ' ', e->index);
-        line_event(line, e, since_ns, key);
+        event_put_line(line, e, since_ns, json_get_string(key, "text"));
         status = fputs(buf_text(line), out);
     }
     return status < 0 || putc('\n', out) == EOF ? print_finish(out, err) : 0;

@@ -100,20 +100,23 @@ bisect_changes_question(const struct bisect_options *o)
 static int
 bisect_main(const struct command *self, int argc, char **argv)
 {
-    struct bisect_options o = {.runner = command_globals.runner, .lanes = 1};
+    struct bisect_options o = {.runner = command_globals.runner};
+    const char *lanes = "auto";
     const struct option_spec specs[] = {
         {"good", 0, OPTION_STRING, &o.good, "COMMIT",
          "probably lacks the bug; if it fails, the search goes further back"},
         {"bad", 0, OPTION_STRING, &o.bad, "COMMIT",
          "has the bug (default: HEAD)"},
         {"build", 0, OPTION_STRING, &o.build, "COMMAND",
-         "builds a commit, at the top of a clean worktree"},
+         "builds a commit, at the top of a clean worktree (default: the key "
+         "'build' of system.yaml)"},
         {"signature", 0, OPTION_STRING, &o.signature, "TEXT",
          "only a finding with this signature is the bug"},
         {"budget", 0, OPTION_DURATION, &o.budget_ns, "DURATION",
          "stop after this time, with the range so far"},
-        {"lanes", 'l', OPTION_UINT, &o.lanes, "NUMBER",
-         "clusters at the same time (default: 1)"},
+        {"lanes", 'l', OPTION_STRING, &lanes, "NUMBER|auto",
+         "clusters at the same time (default: on local nodes as many as the "
+         "host carries, else 1)"},
         {"resume", 0, OPTION_STRING, &o.resume, "DIR|last",
          "continue a bisection, and try its skipped commits again"},
         {"output", 'o', OPTION_STRING, &o.output, "DIR",
@@ -137,8 +140,8 @@ bisect_main(const struct command *self, int argc, char **argv)
     if (o.resume != NULL && bisect_changes_question(&o))
         return usage_error(self, "--resume keeps the commits, the signature "
                                  "and the target of the first start");
-    if (o.lanes < 1 || o.lanes > LANES_MAX)
-        return usage_error(self, "--lanes: from 1 to %d", (int)LANES_MAX);
+    if (lanes_parse(lanes, &o.lanes, &err) < 0)
+        return command_failed(self, &err);
     if (o.quiet)
         activity_show(false);
     o.source = count > 0 ? argv[0] : NULL;
@@ -149,15 +152,15 @@ bisect_main(const struct command *self, int argc, char **argv)
 
 const struct command command_bisect = {
     .name = "bisect",
-    .synopsis = "[BUNDLE|FILE] [--good COMMIT] [--build COMMAND] [options]\n"
+    .synopsis = "[BUNDLE|FILE] [--good COMMIT] [options]\n"
                 "       ordeal bisect --resume DIR|last [options]",
     .summary = "find the commit that brought a violation",
     .details =
-        "Builds older commits in a git worktree of its own, and runs the "
+        "Builds older commits in git worktrees of its own, and runs the "
         "scenario of\nBUNDLE (default: runs/latest) or FILE on them. The rarer "
         "the failure, the more\npasses it asks of a good commit. It skips "
         "commits that do not build or start\n(docs/HUNT.md).\n\n"
-        "    ordeal bisect runs/latest --good v1.4 --build 'make -j8'\n\n"
+        "    ordeal bisect runs/latest --good v1.4\n\n"
         "The exit status is 0 if it names one commit, 2 if it cannot, and 4 if "
         "it was\ncut short.",
     .run = bisect_main,

@@ -6,6 +6,7 @@ client: python3 client.py        # runs here, and answers lines with lines
 capabilities: [register]         # which workloads it can serve
 packages: [python3]              # Debian's, for virtual machines
 # binary: ../build/mydb          # a program of yours, or the directory of a release
+# build: make -C ..              # makes that program; 'ordeal bisect' runs it for each commit
 files:                           # path on each node: file beside this one
   /data/opt/server.py: server.py
 ports: [7000]

@@ -132,6 +132,30 @@ def check_findings(page: browser.Page, address: str, gate: Path) -> None:
               [str(places)] * (not 0 < mark["left"] < width))
 
 
+def check_history(page: browser.Page, address: str, gate: Path) -> None:
+    """A finding leads to its witness, and that to the events of the history."""
+    for name, url in (("on disk", str(gate / "report.html")),
+                      ("in serve", f"http://{address}/gates/{gate.name}/")):
+        page.open(url)
+        page.loaded = False
+        page.ask("document.querySelector('.tracked li a').click()")
+        page.wait_loaded()
+        number = page.ask("(a => (a.click(), a.text))(document.querySelector(':target a'))")
+        opened = page.becomes(
+            f"document.querySelector('.events .chosen')?.dataset.event == {number}")
+        report.shoot(page, "history")
+        found = page.ask("(e => (e.value = 'FAULT kill', e.dispatchEvent(new Event('input')),"
+                         " [...document.querySelectorAll('.events div')].map(e => e.textContent)))"
+                         "(document.querySelector('#events input'))")
+        point(f"{name}: a witness opens the history at its event, which can be searched",
+              ["not opened"] * (not opened) + page.complaints
+              + [str(found)] * (not found or not all("kill" in line for line in found)))
+    page.open(page.ask("location.href.split('#')[0]") + "history.html?text=ok+add&from=20")
+    lines = page.ask("document.getElementById('lines').textContent").splitlines()
+    point("the server searches the whole history", [str(lines)] * (
+        not lines or not all(" add " in line and int(line.split()[0]) >= 20 for line in lines)))
+
+
 def check_commands(project: Project) -> None:
     """A verdict is a result; a usage error or a missing file is not. Of commands that differ only
     in their runs, the first and the last stand for all."""
@@ -168,6 +192,7 @@ def main() -> int:
                 check_links(page, project, f"{name} in serve",
                             f"http://{address}/{path.parent.name}/{path.name}/")
             check_findings(page, address, campaigns["a failed gate"])
+            check_history(page, address, campaigns["a failed gate"])
         check_commands(project)
     print(f"1..{report.count}")
     return 1 if report.failures else 0

@@ -48,7 +48,11 @@ def make_runs(runs: str) -> None:
               encoding="utf-8") as out:
         json.dump({"state": "running", "phase": "load", "pid": os.getpid(),
                    "start_ticks": ticks, "scenario": "register-live",
+                   "time_ns": 12 * 10**9, "left_ns": 8 * 10**9,
                    "system": "replica", "faults": {"current": "kill n2"}}, out)
+    with open(os.path.join(runs, RUNNING, "faults.jsonl"), "w", encoding="utf-8") as out:
+        print(json.dumps({"id": 1, "fault": "kill", "nodes": ["n2"], "stage": "injected",
+                          "time_ns": 10**10}), file=out)
 
 
 def finish_running(runs: str) -> None:
@@ -112,6 +116,12 @@ def live(page: browser.Page, url: str, runs: str) -> list[str]:
     page.open(url + "/")
     told = page.ask("document.querySelector('#running').innerText")
     problems = [] if "kill n2" in told else [f"running: '{told}'"]
+    page.open(f"{url}/runs/{RUNNING}/")
+    report.shoot(page, "serve-live")
+    if not page.ask("document.querySelector('progress')?.value === 12 && "
+                    "document.querySelector('.picture .fault')?.textContent === 'kill'"):
+        problems.append("a live run has no progress or no timeline")
+    page.open(url + "/")
     finish_running(runs)
     if page.becomes("document.querySelector('#running').innerText.trim() === ''"
                     " && document.querySelector('.runs tbody').innerText"

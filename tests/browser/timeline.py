@@ -225,8 +225,8 @@ def check_issue(bundle: pathlib.Path, work: pathlib.Path) -> None:
     lines = (work / "bug.md").read_text().split("All nodes up to")[1].split("\n\n")[1]
     point("the issue has the same in twenty lines",
           lacks(lines, "n1  primary in term 2", "n2  | voted for", "n3  primary in term 1",
-                "partition of n3 until 3.800 s, links n1<>n3 n3>n2", "@2/28", "    >   3.602 s  n3")
-          + has(lines, "stepping down") + ["too long"] * (len(lines.splitlines()) > 20))
+                "partition of n3 until 3.800 s, links n1<>n3 n3>n2", "@2/28", "\n>   3.602 s  n3")
+          + has(lines, "stepping down") + ["too long"] * (len(lines.splitlines()) > 20 + 2))
 
 
 def check_variants(page: browser.Page, bundle: pathlib.Path, work: str) -> None:

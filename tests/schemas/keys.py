@@ -174,7 +174,7 @@ def missing_pointers() -> Iterator[str]:
     role = [*top, "roles:", "  api:"]
     for above, line, pointer in (
             (top, "command: x", "'start'"), (top, "env_file: .env", "'env'"),
-            (top, "build: .", "'binary'"), (top, "healthcheck: {}", "'status'"),
+            (top, "dockerfile: x", "'binary'"), (top, "healthcheck: {}", "'status'"),
             (top, "depends_on: [db]", "'after: "), (top, "headers: {}", "in 'protocol'"),
             (top, "environment: {}", "'env'"), (top, "migrations: sql", "in a role"),
             (top, "database: postgres", "in a role"), (top, "zzz: 1", "KEYS.md"),

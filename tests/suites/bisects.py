@@ -65,6 +65,25 @@ def test_it_finds_a_rare_bug_before_a_lucky_good_commit(w: World) -> None:
     assert git(w, "status", "-sb", "-uno") == before and is_clean(w)
 
 
+def test_each_commit_is_built_as_its_own_description_says(w: World) -> None:
+    """The oldest commits lack the key, and take that of the user's files."""
+    ids = history(w, "ok ok BUG")
+    w.append("kv/system.yaml", "build: |\n  cd ..\n  cat own.txt >kv/server\n")
+    ids.append(commit(w, "c3", "BUG", "own.txt"))
+    system = w.home / "kv/system.yaml"
+    system.write_text(system.read_text().replace("cat own.txt >kv/server", "sh build; echo mine"))
+    assert w.run("bisect row.yaml --format json", PASSED).json["commit"] == ids[2]
+    logs = [w.last(f"runs/bisects/*/build-{ids[i][:10]}.log").read_text() for i in (2, 3)]
+    assert logs == ["mine\n", ""], logs
+
+
+def test_free_lanes_run_the_next_commits(w: World) -> None:
+    ids = history(w, "ok " * 11 + "BUG " * 9)
+    one, many = (w.run(f"{BISECT} --good c0 --lanes {lanes}", PASSED) for lanes in (1, 6))
+    assert one.json["commit"] == many.json["commit"] == ids[11]
+    assert many.seconds < one.seconds / 2 and is_clean(w), (one.seconds, many.seconds)
+
+
 def test_a_bundle_from_another_host_tests_this_checkout(w: World) -> None:
     ids = history(w, "ok BUG BUG")
     w.checkout("ci")
@@ -143,7 +162,7 @@ def test_it_names_no_commit_without_both_ends(w: World) -> None:
     assert w.run(BISECT, UNKNOWN).json["answer"] == "not reproduced"
     err = w.run(BISECT, INFRA, harmless_faults=["pause"]).err
     assert "cannot be tested" in err and "does not count: it lacks a confirmed 'pause'" in err, err
-    assert "what --build makes" in w.run("bisect row.yaml", INFRA).err
+    assert "the key 'build'" in w.run("bisect row.yaml", INFRA).err
     assert is_clean(w)
 
 

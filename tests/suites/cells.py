@@ -216,8 +216,7 @@ def test_a_delayed_timer_is_no_fix(w: World) -> None:
     release(w, "pause")
     w.run(RELEASE, VIOLATION, bugs=[bug(LOST) | {"uptime_ms": 2000}])
     assert state_after_change(w, VIOLATION, bugs=[bug(LOST) | {"uptime_ms": 20000}]) == "open"
-    assert state_after_change(w, INSUFFICIENT) == "open"  # its long passes take two gates
-    assert w.run(RELEASE, PASSED).json["tracked"][0]["state"] == "fixed"
+    assert state_after_change(w, PASSED) == "fixed"
 
 
 def test_a_bug_of_a_restart_needs_no_long_retest(w: World) -> None:

@@ -6,14 +6,15 @@ import json
 import os
 import random
 import re
+import shlex
 import shutil
 import subprocess
 import sys
 from pathlib import Path
 from unittest import mock
 
-from simulated import (INSUFFICIENT, KILLED, PASSED, PROGRAM, USAGE, VIOLATION, Json, World, bug,
-                       run_tests, scenario)
+from simulated import (INSUFFICIENT, KILLED, PASSED, PROGRAM, ROWS, USAGE, VIOLATION, Json, World,
+                       bug, run_tests, scenario)
 
 STALE, LOST = "linearizable: register, stale read", "set-full: lost"
 BUG = [bug(STALE, "kill")]
@@ -73,15 +74,15 @@ def test_a_build_that_failed_is_never_released(w: World) -> None:
     gate(w, RELEASE, VIOLATION, "returned")
 
 
-def test_ci_only_mentions_and_passes_add_up_within_their_share(w: World) -> None:
+def test_ci_only_mentions_and_passes_add_up_within_the_budget(w: World) -> None:
     suites(w)
     gate(w, CI, VIOLATION, "open", bugs=BUG)
     w.rebuild()
     gate(w, CI, PASSED, "open")
     assert len(w.trials()) == 4
-    passed = gate(w, RELEASE + " --budget 20m", INSUFFICIENT, "open")["tracked"][0]["passed"]
+    passed = gate(w, RELEASE + " --budget 7m", INSUFFICIENT, "open")["tracked"][0]["passed"]
     retests = len(w.trials()) - 6
-    assert 30 <= retests <= 400 / 8 and passed == retests + 2, passed  # two rows count too
+    assert 30 <= retests <= 420 / 6 and passed == retests + 2, passed  # two rows count too
     assert w.trials()[4]["seed"] == w.trials()[0]["seed"] != w.trials()[5]["seed"]
     w.rebuild()
     assert gate(w, NIGHTLY, PASSED, "fixed")["tracked"][0]["passed"] == 100 + 1
@@ -297,6 +298,51 @@ def test_the_printed_commands_lead_from_a_finding_to_its_fix(w: World) -> None:
     assert re.search(f"^fixed +{STALE}", paste(w, out, "retest", PASSED), re.M)
     assert len(w.trials()) - count < 15
     gate(w, RELEASE + " --output 'my runs'", PASSED, "fixed")
+
+
+def test_the_symptoms_of_one_bug_are_one_finding(w: World) -> None:
+    suites(w)
+    stale, lost = bug(STALE, "kill"), bug(LOST, "kill") | {"anomaly": "lost write"}
+    found, = gate(w, CI, VIOLATION, "open", bugs=[stale, lost])["tracked"]
+    assert (found["signature"], set(found["signatures"])) == (LOST, {STALE, LOST}), found
+    out = w.run(CI, VIOLATION, bugs=[stale, lost]).out
+    assert re.search(f"^open +{LOST}.*\n(.*\n)? +also {STALE}", out, re.M), out
+    gate(w, CI, VIOLATION, "open", bugs=[stale])
+    w.rebuild()
+    gate(w, RELEASE, PASSED, "fixed")
+
+
+def test_two_bugs_stay_apart_even_in_one_run(w: World) -> None:
+    w.suite(scenario("both", "kill", "pause"), scenario("a", "kill"), scenario("b", "pause"))
+    gate(w, ROWS, VIOLATION, "open", "open", bugs=[bug(STALE, "pause"), bug(LOST, "kill")])
+    w.rebuild()
+    gate(w, ROWS, VIOLATION, "open", "open", bugs=[bug(STALE, "pause")])
+
+
+def test_a_gate_measures_what_it_finds_unless_it_must_stop(w: World) -> None:
+    w.write("ci.yaml", {"id": "ci", "provider": "local", "runs": [
+        {"scenario": row} for row in (scenario("a", "kill"), scenario("b", window_s=200))]})
+    found, = gate(w, CI + " --stop-on-violation -o stopped", VIOLATION, "open", bugs=BUG)["tracked"]
+    assert found["runs"] == 1 and len(w.trials()) <= 2, found
+    found, = gate(w, CI, VIOLATION, "open", bugs=BUG)["tracked"]
+    assert (found["failed"], found["runs"], found["needed"]) == (5, 5, 4), found
+    count = len(w.trials())
+    w.rebuild()
+    gate(w, CI, PASSED, "open")
+    assert len(w.trials()) == count + 2
+
+
+def test_a_retest_builds_and_a_bisection_names_what_it_would_lack(w: World) -> None:
+    suites(w)
+    w.append("kv/.gitignore", "server\n")
+    commit(w, "base")
+    assert "git does not track server, so add the key 'build'" in w.run(CI, VIOLATION, bugs=BUG).out
+    w.append("kv/system.yaml", "build: make 'a b'\n")
+    commit(w, "recipe")
+    found, = gate(w, CI, VIOLATION, "open", bugs=BUG)["tracked"]
+    assert shlex.split(found["retest"])[:6] == [
+        "sh", "-ec", "cd ./kv; make 'a b'", "&&", "ordeal", "gate"], found
+    assert "unbuilt" not in found and "--build" not in found["bisect"], found
 
 
 def test_a_shortened_scenario_demands_only_evidence_that_fits(w: World) -> None:

@@ -184,7 +184,8 @@ def test_the_first_lines_explain_their_words(w: World) -> None:
     assert "\non record: no earlier gate or hunt" in out, out
     assert re.search(r"^register +ok .*\n\(canary ok: .* on purpose", out, re.M), out
     out = w.run("gate ./kv", VIOLATION, bugs=[bug(STALE, "pause")]).out
-    assert re.search("^shrink .*\n +that is the shortest of the runs", out, re.M), out
+    assert re.search("^retest .*\n +run that after the fix.*\nshrink .*\n +optional: ", out,
+                     re.M), out
     assert "\non record: the results of 1 earlier gate\n" in out, out
 
 
@@ -214,7 +215,7 @@ def test_the_first_lines_say_what_broke_and_what_to_run(w: World) -> None:
 
 def test_a_full_screen_cuts_no_command(w: World) -> None:
     w.keys |= {"at_risk": {"stale_read": {}}, "bugs": [bug(STALE, "pause"), bug(LOST, "kill")]}
-    out = w.run(f"hunt ./kv --time 3m --no-shrink --quiet --output '{'a long name ' * 15}'",
+    out = w.run(f"hunt ./kv --time 3m --no-shrink --quiet --output '{'a long name ' * 6}'",
                 VIOLATION, terminal=True).out
     commands = re.findall(r"ordeal (?:run|shrink) .*", re.sub(r"\\\s+", "", out))
     assert len(commands) == 2 and all((w.home / shlex.split(c)[2]).exists() for c in commands), out

@@ -397,7 +397,7 @@ test_months(void)
         CHECK(100 * sum.released_unfixed[t] <= sum.unfixed[t]);
     CHECK(sum.released_unfixed[SQUASH] < other.released_unfixed[SQUASH]);
     CHECK(sum.released_unfixed[RENAME] < other.released_unfixed[RENAME]);
-    CHECK(60 * sum.clean_blocked <= sum.clean);
+    CHECK(120 * sum.clean_blocked <= sum.clean);
 }
 
 /* Adds runs of a scenario with a kill, which is confirmed unless they are

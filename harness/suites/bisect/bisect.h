@@ -26,7 +26,7 @@ struct bisect_options {
     const char *output;
     struct target target;
     int64_t budget_ns; /* of this call; 0: none */
-    uint64_t lanes;
+    unsigned lanes;    /* or LANES_AUTO */
     bool quiet, as_json;
 };
 

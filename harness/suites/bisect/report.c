@@ -4,18 +4,17 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "artifacts/doc/doc.h"
 #include "base/print.h"
-#include "base/text/quote.h"
 #include "base/text/terminal.h"
 #include "harness/suites/bisect/report.h"
 
 #define REPORT_INDENT 8
 #define REPORT_SUSPECTS_MAX 20
-#define REPORT_LINE(...) terminal_printf(stdout, REPORT_INDENT, __VA_ARGS__)
 
-void
-bisect_print_commit(FILE *to, const char *label, const struct bisect_commit *c,
-                    const char *remark)
+static void
+report_add_commit(struct doc *parent, const char *label,
+                  const struct bisect_commit *c, const char *remark)
 {
     unsigned runs = c->failed + c->passed;
     CLEANUP_FREE char *result =
@@ -24,41 +23,56 @@ bisect_print_commit(FILE *to, const char *label, const struct bisect_commit *c,
         : runs > 0           ? xasprintf("passed %u of %u", runs, runs)
                              : xstrdup("no result");
 
-    terminal_printf(to, REPORT_INDENT, "%-7s " BISECT_ID " %s (%s)\n", label,
-                    c->name, c->subject, remark ?: result);
-}
-
-/* Returns their number. */
-static size_t
-report_print_suspects(const struct bisect_history *h)
-{
-    size_t count = 0;
-
-    FOR_EACH (c, h->commits)
-        if (c->suspect && count++ < REPORT_SUSPECTS_MAX)
-            bisect_print_commit(stdout, count == 1 ? "range" : "", c, NULL);
-    if (count > REPORT_SUSPECTS_MAX)
-        REPORT_LINE("        and %zu more; --format json lists all\n",
-                    count - REPORT_SUSPECTS_MAX);
-    return count;
+    doc_fact(parent, label, BISECT_ID " %s (%s)", c->name, c->subject,
+             remark ?: result);
 }
 
 static void
-report_print_range(const struct bisect_report *r)
+report_print(FILE *to, const struct doc *root)
 {
-    CLEANUP(buf_release) struct buf dir = {.max = SIZE_MAX / 2};
-    size_t count = report_print_suspects(r->history);
-    bool is_open = r->step.answer == BISECT_OPEN;
+    CLEANUP(buf_release) struct buf text = {.max = DOC_BYTES_MAX};
 
-    text_shell_word(&dir, r->dir);
-    REPORT_LINE("next    ordeal bisect --resume %s%s\n", buf_text(&dir),
-                is_open ? "" : " --build COMMAND");
+    doc_write_text(&text, root, (struct doc_layout){DOC_LOG, 0, REPORT_INDENT});
+    terminal_print(to, buf_text(&text), REPORT_INDENT);
+}
+
+void
+bisect_print_commit(FILE *to, const char *label, const struct bisect_commit *c,
+                    const char *remark)
+{
+    CLEANUP(doc_free_p) struct doc *root = doc_new();
+
+    report_add_commit(root, label, c, remark);
+    report_print(to, root);
+}
+
+static void
+report_add_range(struct doc *root, const struct bisect_report *r)
+{
+    bool is_open = r->step.answer == BISECT_OPEN;
+    struct doc *next;
+    size_t count = 0;
+
+    FOR_EACH (c, r->history->commits)
+        if (c->suspect && count++ < REPORT_SUSPECTS_MAX)
+            report_add_commit(root, count == 1 ? "range" : "", c, NULL);
+    if (count > REPORT_SUSPECTS_MAX)
+        doc_fact(root, "", "and %zu more; --format json lists all",
+                 count - REPORT_SUSPECTS_MAX);
+    next = doc_fact(root, "next", NULL);
+    doc_path(doc_add(next, DOC_COMMAND, "ordeal bisect --resume "), r->dir);
+    if (!is_open)
+        doc_add(
+            next, DOC_PARAGRAPH,
+            "add --build and a command that also builds the skipped commits");
     if (count == 0)
-        REPORT_LINE("unfinished: the bad commit has not failed yet\n");
+        doc_add(root, DOC_PARAGRAPH,
+                "unfinished: the bad commit has not failed yet");
     else
-        REPORT_LINE("%s: the first bad commit is one of these %zu%s\n",
-                    is_open ? "unfinished" : "undecided", count,
-                    is_open ? "" : ", and the skipped ones hide it");
+        doc_add(root, DOC_PARAGRAPH,
+                "%s: the first bad commit is one of these %zu%s",
+                is_open ? "unfinished" : "undecided", count,
+                is_open ? "" : ", and the skipped ones hide it");
 }
 
 void
@@ -66,40 +80,43 @@ bisect_print_text(const struct bisect_report *r)
 {
     const struct bisect_commit *bad =
         r->step.oldest_bad ?: r->history->commits.items[0];
+    CLEANUP(doc_free_p) struct doc *root = doc_new();
 
-    REPORT_LINE("tested  %zu runs of %zu commit%s in %.1f min\n", r->runs,
-                r->state->tried.count, r->state->tried.count == 1 ? "" : "s",
-                (double)r->state->spent_ms / 60000);
+    doc_fact(root, "tested", "%zu runs of %zu commit%s in %.1f min", r->runs,
+             r->state->tried.count, r->state->tried.count == 1 ? "" : "s",
+             (double)r->state->spent_ms / 60000);
     FOR_EACH (flaw, *r->flaws)
-        REPORT_LINE("ignored %" PRId64 " run%s: %s\n", flaw->value,
-                    flaw->value == 1 ? "" : "s", flaw->name);
-    if (r->bundle != NULL)
-        REPORT_LINE("bundle  %s\n", r->bundle);
+        doc_fact(root, "ignored", "%" PRId64 " run%s: %s", flaw->value,
+                 flaw->value == 1 ? "" : "s", flaw->name);
+    doc_fact(root, "bundle", "%s", r->bundle ?: "");
     switch (r->step.answer) {
     case BISECT_FOUND:
         FOR_EACH (parent, bad->parents)
-            bisect_print_commit(stdout, "good", parent, NULL);
-        bisect_print_commit(stdout, "bad", bad, NULL);
-        REPORT_LINE("first bad commit, with %d %% confidence: " BISECT_ID
-                    " %s\n",
-                    BISECT_CONFIDENCE_PERCENT, bad->name, bad->subject);
+            report_add_commit(root, "good", parent, NULL);
+        report_add_commit(root, "bad", bad, NULL);
+        doc_add(root, DOC_PARAGRAPH,
+                "first bad commit, with %d %% confidence: " BISECT_ID " %s",
+                BISECT_CONFIDENCE_PERCENT, bad->name, bad->subject);
         break;
     case BISECT_NO_GOOD:
-        bisect_print_commit(stdout, "bad", bad, NULL);
-        REPORT_LINE("no good commit: the oldest one fails too. The bug was "
-                    "always there, the clone is shallow, or the system runs "
-                    "files from outside the checkout\n");
+        report_add_commit(root, "bad", bad, NULL);
+        doc_add(root, DOC_PARAGRAPH,
+                "no good commit: the oldest one fails too. The bug was "
+                "always there, the clone is shallow, or the system runs "
+                "files from outside the checkout");
         break;
     case BISECT_NO_FAILURE:
-        bisect_print_commit(stdout, "commit", bad, NULL);
-        REPORT_LINE("not reproduced: give a commit that has the bug with "
-                    "--bad, or let 'ordeal shrink' look for a scenario that "
-                    "fails more often. Uncommitted changes are not tested\n");
+        report_add_commit(root, "commit", bad, NULL);
+        doc_add(root, DOC_PARAGRAPH,
+                "not reproduced: give a commit that has the bug with "
+                "--bad, or let 'ordeal shrink' look for a scenario that "
+                "fails more often. Uncommitted changes are not tested");
         break;
     case BISECT_OPEN:
     case BISECT_RANGE:
-        report_print_range(r);
+        report_add_range(root, r);
     }
+    report_print(stdout, root);
 }
 
 void

@@ -279,3 +279,53 @@ bisect_decide(struct bisect_history *h)
     list_release(&s.skipped.list);
     return step;
 }
+
+static void
+search_add_wish(struct bisect_wishes *all, struct bisect_commit *c,
+                unsigned runs)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (all->items[i].commit == c)
+            return;
+    if (c != NULL)
+        all->items[all->count++] =
+            (struct bisect_wish){c, c->failed + c->passed + runs};
+}
+
+/* Before the good commit, a run may show an earlier life of the bug. */
+static struct bisect_commit *
+search_risk(const struct bisect_history *h, struct bisect_commit *c)
+{
+    return c != NULL && h->good != NULL && h->good->failed == 0 &&
+                   c != h->good && bisect_contains(h->good, c)
+               ? NULL
+               : c;
+}
+
+struct bisect_wishes
+bisect_foresee(struct bisect_history *h)
+{
+    struct bisect_step now = bisect_decide(h), if_failed, if_passed = {0};
+    struct bisect_commit *c = now.next;
+    struct bisect_wishes all = {0};
+    unsigned failures = 1;
+
+    if (now.answer != BISECT_OPEN)
+        return all;
+    if (c->place == 0)
+        now.runs = failures = SEARCH_FIRST_FAILURES - c->failed;
+    c->failed += failures;
+    if_failed = bisect_decide(h);
+    c->failed -= failures;
+    c->passed += now.runs;
+    if (c->place > 0)
+        if_passed = bisect_decide(h);
+    c->passed -= now.runs;
+    bisect_decide(h);
+    search_add_wish(&all, c, now.runs);
+    /* Only the bad commit's first failure may say what the bug looks like. */
+    search_add_wish(&all, search_risk(h, if_failed.next),
+                    now.oldest_bad == NULL ? 0 : if_failed.runs);
+    search_add_wish(&all, search_risk(h, if_passed.next), if_passed.runs);
+    return all;
+}

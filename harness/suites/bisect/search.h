@@ -75,4 +75,21 @@ struct bisect_step {
 
 struct bisect_step bisect_decide(struct bisect_history *h);
 
+#define BISECT_WISHES_MAX 3
+
+/* A commit that should be built, and then run until it has 'goal' results. */
+struct bisect_wish {
+    struct bisect_commit *commit;
+    unsigned goal;
+};
+
+struct bisect_wishes {
+    struct bisect_wish items[BISECT_WISHES_MAX];
+    size_t count;
+};
+
+/* Returns the next step's commit, and those that would follow its failure or
+ * its passes. None: the search has its answer. */
+struct bisect_wishes bisect_foresee(struct bisect_history *h);
+
 #endif

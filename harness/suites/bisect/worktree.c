@@ -13,12 +13,10 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "base/rng.h"
-#include "base/signals.h"
 #include "base/text/quote.h"
 #include "harness/suites/bisect/worktree.h"
 
 #define WORKTREE_LINE_MAX 200
-#define WORKTREE_POLL_NS (10 * NS_PER_MS)
 
 /* In both scripts, $1 is the checkout and $2 the worktree. Within a git hook,
  * these variables would lead git to the user's own files. */
@@ -79,7 +77,8 @@ static const char worktree_modules_script[] =
     "    done\n"
     "}\n";
 
-/* $3 is the commit, $4 the user's command, and $5 the script above. */
+/* $3 is the commit, $4 the user's command, and $5 the script above. Builds
+ * give way to the runs of other commits. */
 static const char worktree_build_script[] = WORKTREE_PREAMBLE
     "exec 3<&0 </dev/null\n"
     "{ read -r _ <&3; kill -KILL 0; } &\n"
@@ -89,13 +88,17 @@ static const char worktree_build_script[] = WORKTREE_PREAMBLE
     "    command git -c core.hooksPath=/dev/null \\\n"
     "        -c submodule.recurse=false \"$@\"\n"
     "}\n"
-    "[ -e \"$2/.git\" ] ||\n"
-    "    git -C \"$1\" worktree add --quiet --detach \"$2\" \"$3\"\n"
+    /* git fails on a worktree that another git has only begun to add. */
+    "[ -e \"$2/.git\" ] || {\n"
+    "    flock 4\n"
+    "    git -C \"$1\" worktree add --quiet --no-checkout --detach \"$2\" "
+    "\"$3\"\n"
+    "} 4<\"${2%/*}\"\n"
     "eval \"$5\"\n"
     "cd \"$2\"\n"
     "git checkout --quiet --force --detach \"$3\"\n"
     "modules\n"
-    "sh -c \"$4\" 3<&-\n";
+    "nice sh -c \"$4\" 3<&-\n";
 
 /* Starts a process group. Returns the pipe to its input, or -1. */
 static int
@@ -150,6 +153,10 @@ worktree_open(struct worktree *w, const char *checkout, const char *name,
 void
 worktree_close(struct worktree *w)
 {
+    if (w->builder > 0) {
+        close(w->build_lifeline);
+        TEMP_FAILURE_RETRY(waitpid(w->builder, NULL, 0));
+    }
     if (w->remover > 0) {
         close(w->lifeline);
         TEMP_FAILURE_RETRY(waitpid(w->remover, NULL, 0));
@@ -159,9 +166,8 @@ worktree_close(struct worktree *w)
 }
 
 int
-worktree_build(const struct worktree *w, const char *commit,
-               const char *command, const char *log, int64_t timeout_ns,
-               struct error *err)
+worktree_begin_build(struct worktree *w, const char *commit,
+                     const char *command, const char *log, struct error *err)
 {
     /* Without a terminal, a question fails at once and nothing waits. */
     const char *const argv[] = {"setsid",
@@ -176,23 +182,22 @@ worktree_build(const struct worktree *w, const char *commit,
                                 command ?: "",
                                 worktree_modules_script,
                                 NULL};
-    struct clock *clock = clock_monotonic();
-    int64_t deadline_ns = clock_now_ns(clock) + timeout_ns;
-    int status = -1;
-    pid_t pid = 0;
-    CLEANUP_CLOSE int lifeline = worktree_launch(argv, log, &pid, err);
 
-    if (lifeline < 0)
-        return -1;
-    while (waitpid(pid, &status, WNOHANG) == 0) {
-        if (signals_came() ||
-            (timeout_ns > 0 && clock_now_ns(clock) >= deadline_ns)) {
-            cleanup_close_p(&lifeline);
-            lifeline = -1;
-        }
-        clock_sleep_ns(clock, WORKTREE_POLL_NS);
-    }
-    return status == 0;
+    w->build_lifeline = worktree_launch(argv, log, &w->builder, err);
+    return w->build_lifeline < 0 ? -1 : 0;
+}
+
+bool
+worktree_poll_build(struct worktree *w, bool *ret_built)
+{
+    int status = -1;
+
+    if (waitpid(w->builder, &status, WNOHANG) == 0)
+        return false;
+    close(w->build_lifeline);
+    w->builder = 0;
+    *ret_built = status == 0;
+    return true;
 }
 
 char *

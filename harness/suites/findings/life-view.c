@@ -162,6 +162,7 @@ view_count_nights(struct tracked_record *record, const struct lives *lives)
     FOR_EACH (life, *lives)
         record->other_branches +=
             life->stray && strings_add(&leads, life->signatures.items[0]);
+    record->commit = xstrdup_or_null(lives->now->commit);
     record->shallow = lives->now->shallow && lives->count > 0;
 }
 

@@ -60,6 +60,32 @@ lives_find(struct lives *lives, struct leads *leads, const struct known *known,
     return life;
 }
 
+/* Gives a new lead to the finding that has one of its symptoms already. */
+static void
+lives_adopt_leads(const struct lives *lives, struct leads *leads, size_t index)
+{
+    const struct lineage *l = &lives->lineage;
+    const struct night *n = l->nights.items[index];
+    bool stray = index < l->foreign_count;
+    struct texts *all = stray ? &leads->foreign : &leads->own;
+
+    FOR_EACH (r, n->runs) {
+        const struct ledger_trial *t = r->trial.record;
+
+        if (r->lead == NULL || lineage_is_foreign(l, lives->now, n, r) != stray)
+            continue;
+        for (size_t i = 0; i < t->finding_count; i++) {
+            CLEANUP_FREE char *first = xasprintf("%s\n%s", r->system, r->lead);
+            CLEANUP_FREE char *key =
+                xasprintf("%s\n%s", r->system, t->findings[i].signature);
+            const struct named_text *old = DICT_GET(*all, key);
+
+            if (old != NULL && DICT_GET(*all, first) == NULL)
+                DICT_PUT(*all, first)->text = xstrdup(old->text);
+        }
+    }
+}
+
 /* With 'opens' it makes the lives, and else it gives them their failures. */
 static void
 lives_add_night(struct lives *lives, struct leads *leads,
@@ -68,6 +94,8 @@ lives_add_night(struct lives *lives, struct leads *leads,
     const struct lineage *l = &lives->lineage;
     const struct night *n = l->nights.items[index];
 
+    if (opens && n->by_cause)
+        lives_adopt_leads(lives, leads, index);
     FOR_EACH (r, n->runs) {
         const struct ledger_trial *t = r->trial.record;
         const struct life_failure failure = {index, r};
@@ -96,6 +124,29 @@ lives_release_leads(struct texts *leads)
     dict_release(&leads->dict);
 }
 
+/* The first signature gives a finding its id. So the findings of other nights
+ * keep the one that their first failure has first. */
+static void
+life_name_by_first_harm(struct life *life, const struct nights *all)
+{
+    char **names = life->signatures.items;
+
+    FOR_EACH (failure, life->failures) {
+        const struct night *n = all->items[failure->night];
+
+        if (n->kind == NIGHT_SAMPLE)
+            continue;
+        for (size_t i = life->signatures.count; n->by_cause && i-- > 1;)
+            if (string_is(names[i], failure->runs->lead)) {
+                char *lead = names[i];
+
+                names[i] = names[i - 1];
+                names[i - 1] = lead;
+            }
+        return;
+    }
+}
+
 static void
 lives_collect(struct lives *lives, const struct known *known)
 {
@@ -104,6 +155,8 @@ lives_collect(struct lives *lives, const struct known *known)
     for (int opens = 1; opens >= 0 && lives->now->systems.count > 0; opens--)
         for (size_t i = 0; i < lives->lineage.nights.count; i++)
             lives_add_night(lives, &leads, known, i, opens);
+    FOR_EACH (life, *lives)
+        life_name_by_first_harm(life, &lives->lineage.nights);
     lives_release_leads(&leads.own);
     lives_release_leads(&leads.foreign);
 }
@@ -174,13 +227,29 @@ failed_builds_release(struct failed_builds *all)
 
 /* ---- rules 2, 3, 5 and 9 ---- */
 
+struct failure_rate
+life_best_rate(const struct life_scenario *s)
+{
+    const struct failure_rate own = {s->rate.failed, s->rate.runs, NULL};
+    const struct failure_rate all = {own.failed + s->elsewhere.failed,
+                                     own.runs + s->elsewhere.runs, NULL};
+
+    return s->elsewhere.failed > 0 &&
+                   fix_passes_at_attempt(&all, 1, TRACKED_PASSES_MAX) <
+                       fix_passes_at_attempt(&own, 1, TRACKED_PASSES_MAX)
+               ? all
+               : own;
+}
+
 unsigned
 life_passes_needed(const struct life_scenario *s)
 {
-    return fix_passes_at_attempt(&s->rate, s->attempt, TRACKED_PASSES_MAX);
+    const struct failure_rate rate = life_best_rate(s);
+
+    return fix_passes_at_attempt(&rate, s->attempt, TRACKED_PASSES_MAX);
 }
 
-static unsigned
+unsigned
 life_short_checks_missing(const struct life_scenario *s)
 {
     int64_t fitting = LIFE_CHECKS_NS / MAX(s->failure->window_ns, NS_PER_S);
@@ -267,6 +336,10 @@ life_add_scenario(struct life *life, const struct night_runs *r)
         life_measure_failures(&s, s.failure->stored == NULL ? 1 : r->count);
     if (s.rate.failed == 0)
         return;
+    if (r->others_failed > 0 && r->others_failed <= r->others &&
+        r->others <= INT32_MAX)
+        s.elsewhere = (struct failure_rate){(unsigned)r->others_failed,
+                                            (unsigned)r->others, NULL};
     /* Each calibration derives a row a little differently. */
     for (size_t i = life->scenario_count; i-- > 0;)
         if (life->scenarios[i].rate.runs == 1 &&
@@ -450,8 +523,9 @@ life_shows_fix(const struct life *life)
 {
     for (size_t i = 0; i < life->scenario_count; i++) {
         const struct life_scenario *s = &life->scenarios[i];
+        const struct failure_rate rate = life_best_rate(s);
 
-        if (life_passes_suffice(&s->rate, s->attempt, s->passed))
+        if (life_passes_suffice(&rate, s->attempt, s->passed))
             return true;
     }
     return false;
@@ -466,7 +540,7 @@ life_is_confirmed(const struct life *life)
     return true;
 }
 
-static int64_t
+int64_t
 life_run_seconds(const struct life_scenario *s)
 {
     return s->failure->window_ns / NS_PER_S + LIFE_OVERHEAD_S;

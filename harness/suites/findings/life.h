@@ -5,11 +5,14 @@
  *
  *   open, accepted --(enough passes)--> fixed --(a failure)--> returned
  *
- * 1. Signatures that first appeared as one bug are one finding. Those of its
- *    failures that a known entry accepts form a finding of their own.
+ * 1. Signatures that first appeared as one bug are one finding, and so are the
+ *    further symptoms that a gate sees with them. Those of its failures that a
+ *    known entry accepts form a finding of their own.
  * 2. Runs of a scenario on builds that have the bug measure its failure rate.
  *    A failure counts only where the passes beside it are on record too, or as
  *    the scenario's first. Samples add scenarios and runs, but open nothing.
+ *    The other rows of its gate that had the bug's cause count too, if that
+ *    saves passes. Rule 7 guards against rows that fail more often than it.
  * 3. Passes on later builds add up, until fix-check.h calls the bug fixed. A
  *    further failure shows that they were chance, and they join the rate,
  *    unless the new build fails far too often for that. On a starved host, a
@@ -43,6 +46,7 @@ struct life_scenario {
     const struct ledger_trial *failure; /* its last one */
     const struct strings *violated;     /* the properties of that one */
     struct failure_rate rate;
+    struct failure_rate elsewhere; /* in the other rows of its first gate */
     struct failure_rate
         settled;           /* its counts after the last night with the bug */
     int64_t operations;    /* the fewest of a failed run; 0: not known */
@@ -98,17 +102,24 @@ void lives_decide(const struct night *now, const struct nights *all,
                   struct known *known, struct lives *ret);
 void lives_release(struct lives *lives);
 
+/* Returns the counts of rule 2 that need the fewest passes, without faults. */
+struct failure_rate life_best_rate(const struct life_scenario *s);
+
 /* Returns the passes that show a fix, up to TRACKED_PASSES_MAX. */
 unsigned life_passes_needed(const struct life_scenario *s);
 
-/* Returns the passes that rules 7 to 9 still ask of the scenario. */
+/* Each returns the passes that the scenario still needs: for rules 7 and 8, or
+ * with the long one of rule 9. */
+unsigned life_short_checks_missing(const struct life_scenario *s);
 unsigned life_checks_missing(const struct life_scenario *s);
 
 /* Returns by how much the window of the next retest must grow. */
 int64_t life_extension_ns(const struct life *life,
                           const struct life_scenario *s);
 
-/* Returns about the seconds that the missing passes take in one lane. */
+/* Each returns about the seconds of one run, or of all missing passes in one
+ * lane. */
+int64_t life_run_seconds(const struct life_scenario *s);
 int64_t life_retest_seconds(const struct life *life);
 
 /* ---- life-view.c ---- */

@@ -47,7 +47,8 @@ static const struct schema build_schema =
 #define SCHEMA_OF struct night_runs
 static const struct schema runs_schema = SCHEMA(
     MEMBER(count), MEMBER(system), MEMBER(lead), MEMBER(scenario), MEMBER(rate),
-    MEMBER_SPARSE(despite), MEMBER_SPARSE(properties),
+    MEMBER_SPARSE(others), MEMBER_SPARSE(others_failed), MEMBER_SPARSE(despite),
+    MEMBER_SPARSE(properties),
     MEMBER_AT("trial", trial, .kind = SCHEMA_CUSTOM, .load = night_load_trial,
               .save = night_save_trial, .release = night_release_trial));
 #undef SCHEMA_OF
@@ -57,9 +58,9 @@ const struct schema night_schema = SCHEMA(
     MEMBER_AS("ordeal-findings", format), MEMBER(directory), MEMBER(seed),
     MEMBER(revision), MEMBER(ledger_bytes), MEMBER_SPARSE(unsettled),
     MEMBER_WORD(kind, night_kinds), MEMBER(suite), MEMBER(started_s),
-    MEMBER_SPARSE(passed), MEMBER_SPARSE(release), MEMBER(systems),
-    MEMBER(knobs), MEMBER_LIST(builds, build_schema), MEMBER(commit),
-    MEMBER(change), MEMBER_SPARSE(dirty), MEMBER_SPARSE(depth),
+    MEMBER_SPARSE(passed), MEMBER_SPARSE(release), MEMBER_SPARSE(by_cause),
+    MEMBER(systems), MEMBER(knobs), MEMBER_LIST(builds, build_schema),
+    MEMBER(commit), MEMBER(change), MEMBER_SPARSE(dirty), MEMBER_SPARSE(depth),
     MEMBER_SPARSE(shallow), MEMBER_SPARSE(unmerged),
     MEMBER_SPARSE(branch_files), MEMBER_SPARSE(entries), MEMBER(known),
     MEMBER_LIST(runs, runs_schema), MEMBER_SPARSE(unfit),

@@ -29,6 +29,8 @@ struct night_runs {
     char *lead;     /* the first signature of the bug; NULL: they passed */
     char *scenario; /* the key of its file, or NULL */
     json_t *rate;   /* the failure_rate from a shrink, or NULL */
+    /* Of a row's failure: the gate's other runs with the bug's cause. */
+    int64_t others, others_failed;
     struct strings despite; /* of passes: the checkers with known findings */
     /* Those that a failure violated, or that passes did not put at risk. */
     struct strings properties;
@@ -58,6 +60,7 @@ struct night {
     int64_t started_s; /* wall clock */
     bool passed;       /* with all rows of its suite */
     bool release;      /* it decides on a release */
+    bool by_cause;     /* ledger/symptoms.h has chosen its leads */
     struct strings systems;
     json_t *knobs;                      /* of --knob, or NULL */
     LIST_OF(struct night_build) builds; /* the newest of each subject */

@@ -12,6 +12,19 @@
 /* The runs in a night of a finding that is accepted, or too rare to close. */
 #define RETEST_MINOR_RUNS 30
 
+/* Runs in progress count by how often they fail. Other rows spare further runs
+ * only while all runs have failed. */
+static bool
+retest_is_measured(const struct life_scenario *s, unsigned running)
+{
+    struct failure_rate rate = life_best_rate(s);
+
+    if (rate.failed < rate.runs)
+        rate = s->rate;
+    return rate.failed + running * rate.failed / rate.runs >=
+           RETEST_FAILURES_MEASURED;
+}
+
 bool
 retest_is_due(const struct lives *lives, const struct life *life,
               const struct life_scenario *s, struct retest_counts c,
@@ -36,11 +49,21 @@ retest_is_due(const struct lives *lives, const struct life *life,
     if (!life->build_failed)
         return !failed && s->passed + c.running < needed;
     return (c.started == 0 && !failed) ||
-           (measures && s->rate.failed + c.running < RETEST_FAILURES_MEASURED);
+           (measures && !retest_is_measured(s, c.running));
+}
+
+bool
+retest_may_confirm(const struct lives *lives, const struct life *life,
+                   const struct life_scenario *best, struct retest_counts c)
+{
+    return life->state != TRACKED_FIXED && !life->build_failed &&
+           life->nights[lives->place].failed == 0 &&
+           (life->confirming ||
+            best->passed + c.running >= life_passes_needed(best));
 }
 
 bool
 retest_exceeds_share(const struct life *life)
 {
-    return life->state <= TRACKED_OPEN && (life->confirming || life->stray);
+    return life->state <= TRACKED_OPEN && (!life->build_failed || life->stray);
 }

@@ -16,7 +16,9 @@
 
 /* The retests of one finding in this night. */
 struct retest_counts {
-    unsigned started, running;
+    unsigned started;
+    unsigned running;   /* with the scenario in question */
+    unsigned beside;    /* with its other scenarios */
     unsigned undecided; /* they ended without a verdict */
 };
 
@@ -24,6 +26,12 @@ struct retest_counts {
 bool retest_is_due(const struct lives *lives, const struct life *life,
                    const struct life_scenario *s, struct retest_counts c,
                    bool measures);
+
+/* Returns whether the runs of its best scenario may show the fix, so that free
+ * lanes can begin with the passes that the other scenarios need. */
+bool retest_may_confirm(const struct lives *lives, const struct life *life,
+                        const struct life_scenario *best,
+                        struct retest_counts c);
 
 /* Returns whether a release gives these runs all the time that its rows leave.
  * A build that may well be clean then waits for no second gate. */

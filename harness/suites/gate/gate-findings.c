@@ -81,6 +81,15 @@ gate_retest_finished(void *ctx, const struct lane *l)
     gate_stop_if_violated(ctx);
 }
 
+static bool
+gate_has_found(const struct gate_state *state)
+{
+    FOR_EACH (f, state->tracked.findings)
+        if (f->failed_now && tracked_blocks(f))
+            return true;
+    return false;
+}
+
 void
 gate_retest(struct gate *g, bool first)
 {
@@ -108,11 +117,13 @@ gate_retest(struct gate *g, bool first)
     if (g->only_reevaluates)
         return;
     if (plan->only != NULL || !suite_retests(plan->suite, release)) {
-        if (first || !gate_tests_fix(g->state))
+        r.only_tested = gate_tests_fix(g->state);
+        if (first || !(r.only_tested || gate_has_found(g->state)))
             return;
         gate_track(g, TRACK_ALL);
-        r.only_tested = r.only_blocking = true;
-        r.measures = false;
+        r.only_blocking = true;
+        r.only_found = r.measures = !r.only_tested;
+        r.percent = RETESTS_MEASURE_PERCENT;
     }
     FOR_EACH (row, g->state->rows) {
         strings_add(&providers, row->provider);

@@ -32,7 +32,8 @@ void gate_close(struct gate *g);
 /* Updates the record of findings, and the state's view of it. */
 void gate_track(struct gate *g, enum tracker_step step);
 
-/* Retests findings before or after the rows, if the suite is one that does. */
+/* Retests findings before or after the rows, if the suite is one that does. Any
+ * other measures after its rows what they have found. */
 void gate_retest(struct gate *g, bool first);
 
 /* Brings the state up to date with ledger and clock, and writes gate.json. */

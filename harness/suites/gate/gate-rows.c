@@ -195,9 +195,11 @@ gate_doubt_of(const struct doubts *doubts, const struct gate_row *row)
 static bool
 gate_ends_on_violation(const struct gate *g, const struct gate_row *row)
 {
-    return json_get_bool(row->definition, SCENARIO_PACED_KEY) &&
-           row->must == NULL && row->window_ns >= GATE_END_EARLY_WINDOW_NS &&
-           g->known.count == 0 && gate_row_is_untried(row) &&
+    return ((json_get_bool(row->definition, SCENARIO_PACED_KEY) &&
+             row->window_ns >= GATE_END_EARLY_WINDOW_NS) ||
+            gate_tests_fix(g->state)) &&
+           row->must == NULL && g->known.count == 0 &&
+           gate_row_is_untried(row) &&
            pool_further_trials(provider_find(row->provider)) == 0;
 }
 
@@ -411,7 +413,8 @@ gate_lane_count(const struct gate *g)
     }
     if (g->options->lanes != GATE_LANES_DEFAULT)
         return g->options->lanes;
-    return g->state->promises.count > 0 && gate_state_is_on_this_host(g->state)
+    return (g->state->promises.count > 0 || gate_tests_fix(g->state)) &&
+                   gate_state_is_on_this_host(g->state)
                ? LANES_AUTO
                : 1;
 }

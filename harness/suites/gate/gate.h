@@ -30,7 +30,7 @@
 #include "harness/suites/jobs/lanes-auto.h"
 
 #define GATE_SEED_ANY UINT64_MAX
-/* Automatic for a derived suite on this host, else one. */
+/* Automatic for a derived suite or a retest on this host, else one. */
 #define GATE_LANES_DEFAULT UINT_MAX
 
 /* The hunt that a nightly gate spends its spare budget on. */

@@ -101,9 +101,11 @@ hunt_name_scenario(const struct hunt *h, struct hunt_finding *f,
     CLEANUP_FREE char *path = xasprintf("%s/%s", h->pool.dir, place);
     CLEANUP(failure_rate_release)
     struct failure_rate rate = failure_rate_load(path);
+    size_t options;
 
     buf_puts(&again, "ordeal run ");
     text_shell(&again, path);
+    options = again.len;
     if (h->state.options.swarm.bug != NULL) {
         buf_puts(&again, " --bug ");
         text_shell(&again, h->state.options.swarm.bug);
@@ -111,6 +113,7 @@ hunt_name_scenario(const struct hunt *h, struct hunt_finding *f,
     buf_printf(&again, "%s --repeat %s", more, rate.failed > 0 ? "auto" : "10");
     string_set(&f->scenario, place);
     string_set(&f->again, buf_text(&again));
+    string_set(&f->again_options, buf_text(&again) + options);
 }
 
 /* Makes the finding's folder, and the scenario's paths portable for it. */

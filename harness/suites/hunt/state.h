@@ -68,7 +68,8 @@ struct hunt_finding {
     char *lead, *checker; /* the signature that names it; never NULL */
     char *anomaly, *setting, *title, *text, *crash_point;
     char *bundle, *scenario; /* places */
-    char *plan, *again; /* the scenario in a line, and the command to run it */
+    char *plan, *again;  /* the scenario in a line, and the command to run it */
+    char *again_options; /* the end of that command, after the file */
     struct draft *draft;
     bool of_sweep; /* a crash state, which has no plan to shrink */
     json_t *state; /* state_record_summary() of the bundle, or NULL */

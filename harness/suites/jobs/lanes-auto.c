@@ -104,6 +104,15 @@ lanes_auto_first(unsigned cpus, int64_t memory_bytes)
     return (unsigned)fmin(fmax(lanes, 1), LANES_MAX);
 }
 
+unsigned
+lanes_auto_guess(void)
+{
+    struct lanes_auto l;
+
+    lanes_auto_init(&l, NULL, 0);
+    return lanes_auto_first(host_cpu_count(""), l.idle_memory_bytes);
+}
+
 void
 lanes_auto_begin(struct lanes_auto *l, bool machines)
 {

@@ -53,6 +53,9 @@ void lanes_auto_init(struct lanes_auto *l, const char *dir, int64_t settle_ns);
 /* Returns the lanes of a typical system on local nodes of an idle host. */
 unsigned lanes_auto_first(unsigned cpus, int64_t memory_bytes);
 
+/* The same for this host, as it is now. */
+unsigned lanes_auto_guess(void);
+
 /* After lanes_auto_init(): allows those lanes, or fewer for virtual machines,
  * and spaces the starts. */
 void lanes_auto_begin(struct lanes_auto *l, bool machines);

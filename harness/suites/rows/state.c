@@ -103,12 +103,23 @@ gate_state_only(struct gate_state *state, const char *pattern)
     return state->rows.count;
 }
 
+/* A retest names its provider only in its scenario. */
+static const struct provider_ops *
+gate_row_provider(const struct gate_state *state, const struct gate_row *row)
+{
+    const char *name = gate_row_target(state, row, NULL).provider;
+
+    if (name == NULL && string_is(row->provider, TARGET_LOCAL) &&
+        gate_tests_fix(state))
+        name = TARGET_LOCAL;
+    return provider_find(name ?: "");
+}
+
 bool
 gate_state_is_local(const struct gate_state *state)
 {
     FOR_EACH (row, state->rows) {
-        const struct provider_ops *provider =
-            provider_find(gate_row_target(state, row, NULL).provider ?: "");
+        const struct provider_ops *provider = gate_row_provider(state, row);
 
         if (provider == NULL || (provider->traits & NODE_MACHINE) != 0)
             return false;
@@ -120,8 +131,7 @@ bool
 gate_state_is_on_this_host(const struct gate_state *state)
 {
     FOR_EACH (row, state->rows) {
-        const struct provider_ops *provider =
-            provider_find(gate_row_target(state, row, NULL).provider ?: "");
+        const struct provider_ops *provider = gate_row_provider(state, row);
 
         if (provider == NULL || (provider->traits & NODE_RELAYED) != 0)
             return false;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "config.h"
 
+#include "artifacts/doc/doc.h"
 #include "artifacts/state-record.h"
 #include "base/json-get.h"
 #include "base/text/quote.h"
@@ -11,6 +12,7 @@
 
 /* A plan with so few faults counts as shrunk if only its window is. */
 #define REPORT_FEW_FAULTS 4u
+#define REPORT_INDENT 8
 
 enum report_outcome {
     REPORT_SHRUNK,
@@ -229,12 +231,12 @@ shrink_report_release(struct shrink_report *r)
 /* ---- as text ---- */
 
 static void
-report_put_size(struct buf *out, const char *label, struct shrink_size s)
+report_add_size(struct doc *root, const char *label, struct shrink_size s)
 {
-    buf_printf(out, "%-8s%.1f s, %u fault%s, %u node%s, %u client%s\n", label,
-               (double)s.window_ns / 1e9, s.faults, s.faults == 1 ? "" : "s",
-               s.nodes, s.nodes == 1 ? "" : "s", s.clients,
-               s.clients == 1 ? "" : "s");
+    doc_fact(root, label, "%.1f s, %u fault%s, %u node%s, %u client%s",
+             (double)s.window_ns / 1e9, s.faults, s.faults == 1 ? "" : "s",
+             s.nodes, s.nodes == 1 ? "" : "s", s.clients,
+             s.clients == 1 ? "" : "s");
 }
 
 /* The faults keep their numbers of the whole plan. */
@@ -262,64 +264,67 @@ report_put_plan(struct buf *out, const struct shrink_report *r)
 }
 
 static void
-report_put_settings(struct buf *out, const struct shrink_report *r)
+report_tell_settings(struct doc *root, const struct shrink_report *r)
 {
     FOR_EACH (kept, r->settings) {
-        buf_printf(out, "%-8s%s", kept->needed ? "needs" : "keeps", kept->text);
+        struct buf *line =
+            &doc_fact(root, kept->needed ? "needs" : "keeps", "%s", kept->text)
+                 ->text;
+
         if (kept->without.runs == 0)
-            buf_puts(out, " (not tested without it)\n");
+            buf_puts(line, " (not tested without it)");
         else
-            buf_printf(out, " (%u of %u runs failed without it)\n",
+            buf_printf(line, " (%u of %u runs failed without it)",
                        kept->without.hits, kept->without.runs);
     }
 }
 
 static void
-report_put_result(struct buf *out, const struct shrink_report *r)
+report_tell_result(struct doc *root, const struct shrink_report *r)
 {
     CLEANUP(buf_release) struct buf with = {.max = SHRINK_TEXT_BYTES_MAX};
     struct search_case shown = *r->result;
     double low, high;
 
-    report_put_size(out, "after", r->after);
-    report_put_plan(out, r);
-    report_put_settings(out, r);
+    report_add_size(root, "after", r->after);
+    report_put_plan(doc_buf(root, DOC_LINES), r);
+    report_tell_settings(root, r);
     if (r->plan.entry_count == 0)
         shown.strengths &= ~(unsigned)STRENGTH_BURSTS;
     strengths_describe(shown.strengths, &with);
     if (with.len > 0)
-        buf_printf(out, "with    %s\n", buf_text(&with) + strlen(", "));
+        doc_fact(root, "with", "%s", buf_text(&with) + strlen(", "));
     if (search_times(&shown) > 1)
-        buf_printf(out, "repeats up to %u times in each run of %.1f s\n",
-                   search_times(&shown),
-                   (double)r->after.window_ns * (r->result->repeats ?: 1) /
-                       1e9);
+        doc_fact(root, "repeats", "up to %u times in each run of %.1f s",
+                 search_times(&shown),
+                 (double)r->after.window_ns * (r->result->repeats ?: 1) / 1e9);
     if (r->odds.runs > 0) {
         odds_interval(r->odds, &low, &high);
-        buf_printf(out, "fails   %u of %u runs (95%% CI: %.0f%% to %.0f%%)\n",
-                   r->odds.hits, r->odds.runs, 100 * low, 100 * high);
+        doc_fact(root, "fails", "%u of %u runs (95%% CI: %.0f%% to %.0f%%)",
+                 r->odds.hits, r->odds.runs, 100 * low, 100 * high);
     }
     for (const struct shrink_needed *n = r->needed;
          n < r->needed + r->plan.entry_count; n++)
         if (n->without.runs > 0)
-            buf_printf(out, "        %u of %u without fault %u\n",
-                       n->without.hits, n->without.runs, n->number);
+            doc_fact(root, "", "%u of %u without fault %u", n->without.hits,
+                     n->without.runs, n->number);
 }
 
 static void
-report_put_original(struct buf *out, const struct shrink_report *r)
+report_tell_original(struct doc *root, const struct shrink_report *r)
 {
     struct odds whole = search_case(r->search, 0)->odds;
+    struct buf *line =
+        &doc_fact(root, "after", "the original scenario, since ")->text;
 
-    buf_puts(out, "after   the original scenario, since ");
     if (r->is_weaker && r->odds.hits > 0)
-        buf_printf(out,
+        buf_printf(line,
                    "it fails more often: in %u of %u runs, and the smaller one "
-                   "in %u of %u\n",
+                   "in %u of %u",
                    whole.hits, whole.runs, r->odds.hits, r->odds.runs);
     else
-        buf_puts(out, r->is_weaker ? "the smaller one did not fail again\n"
-                                   : "no smaller one is known to fail\n");
+        buf_puts(line, r->is_weaker ? "the smaller one did not fail again"
+                                    : "no smaller one is known to fail");
 }
 
 json_t *
@@ -330,58 +335,53 @@ shrink_report_saved_state(const struct shrink_report *r)
 }
 
 static void
-report_put_saved_state(struct buf *out, const struct shrink_report *r)
+report_tell_next(struct doc *root, const struct shrink_report *r)
 {
-    static const char *const rows[][2] = {
-        {"data", "archive"}, {"script", "script"}, {"crash", "scenario"}};
     json_auto_t *saved = shrink_report_saved_state(r);
 
-    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-        if (json_object_get(saved, rows[i][1]) != NULL)
-            buf_printf(out, "%-7s %s\n", rows[i][0],
-                       json_string_value(json_object_get(saved, rows[i][1])));
+    if (r->again != NULL)
+        doc_add(doc_fact(root, "again", NULL), DOC_COMMAND, "%s --repeat %s",
+                r->again, r->rate.failed > 0 ? "auto" : "20");
+    if (r->original != NULL)
+        doc_add(doc_fact(root, "again", NULL), DOC_COMMAND, "%s --repeat 20",
+                r->original);
+    if (r->again != NULL && r->rate.failed == 0)
+        doc_fact(root, "",
+                 "run that before a fix, to measure the " FAILURE_RATE_KEY
+                 " for --repeat auto");
+    doc_fact(root, "bundle", "%s", r->state->failed_bundle ?: "");
+    doc_fact(root, "data", "%s", json_get_text(saved, "archive"));
+    doc_fact(root, "script", "%s", json_get_text(saved, "script"));
+    doc_fact(root, "crash", "%s", json_get_text(saved, "scenario"));
+    FOR_EACH (other, r->others)
+        doc_fact(root, "also", "%s in %u run%s: %s", other->name, other->runs,
+                 other->runs == 1 ? "" : "s", other->bundle ?: "no bundle");
+    doc_fact(root, "more", "%s", r->dir);
 }
 
 void
 shrink_report_text(const struct shrink_report *r, struct buf *out)
 {
     const struct shrink_state *s = r->state;
+    CLEANUP(doc_free_p) struct doc *root = doc_new();
+    struct buf *line = &doc_fact(root, "result", "%s", r->outcome)->text;
     json_t *name;
     size_t i;
 
-    buf_printf(out, "result  %s", r->outcome);
     if (r->remark != NULL)
-        buf_printf(out, " (%s)", r->remark);
-    buf_printf(out, "\nfailure found by %s",
-               json_array_size(s->checkers) > 1 ? "any of " : "");
+        buf_printf(line, " (%s)", r->remark);
+    line = &doc_fact(root, "failure", "found by %s",
+                     json_array_size(s->checkers) > 1 ? "any of " : "")
+                ->text;
     json_array_foreach (s->checkers, i, name)
-        buf_printf(out, "%s%s", i == 0 ? "" : ", ", json_string_value(name));
-    buf_puts(out, "\n");
-    report_put_size(out, "before", s->before);
+        buf_printf(line, "%s%s", i == 0 ? "" : ", ", json_string_value(name));
+    report_add_size(root, "before", s->before);
     if (r->result != NULL)
-        report_put_result(out, r);
+        report_tell_result(root, r);
     else if (r->original != NULL)
-        report_put_original(out, r);
-    buf_printf(out, "runs    %u in %lld s\n", r->runs,
-               (long long)(s->spent_ns / NS_PER_S));
-    if (r->again != NULL)
-        buf_printf(out, "again   %s%s\n", r->again,
-                   r->rate.failed > 0 ? " --repeat auto" : " --repeat 20");
-    if (r->original != NULL)
-        buf_printf(out, "again   %s --repeat 20\n", r->original);
-    if (r->again != NULL && r->rate.failed == 0)
-        buf_puts(
-            out,
-            "        run that before a fix, to measure the " FAILURE_RATE_KEY
-            " for --repeat auto\n");
-    if (s->failed_bundle != NULL)
-        buf_printf(out, "bundle  %s\n", s->failed_bundle);
-    report_put_saved_state(out, r);
-    FOR_EACH (other, r->others) {
-        buf_puts(out, "also    ");
-        text_plain(out, other->name, strlen(other->name));
-        buf_printf(out, " in %u run%s: %s\n", other->runs,
-                   other->runs == 1 ? "" : "s", other->bundle ?: "no bundle");
-    }
-    buf_printf(out, "more    %s\n", r->dir);
+        report_tell_original(root, r);
+    doc_fact(root, "runs", "%u in %lld s", r->runs,
+             (long long)(s->spent_ns / NS_PER_S));
+    report_tell_next(root, r);
+    doc_write_text(out, root, (struct doc_layout){DOC_LOG, 0, REPORT_INDENT});
 }

@@ -13,6 +13,7 @@
 #include "harness/scenario/more-workloads.h"
 #include "harness/suites/findings/scenarios.h"
 #include "harness/suites/ledger/builds.h"
+#include "harness/suites/ledger/symptoms.h"
 #include "harness/suites/rows/results.h"
 #include "harness/suites/rows/row-order.h"
 #include "harness/suites/tracking/collect.h"
@@ -26,6 +27,7 @@ struct collection {
     struct gate_verdict_plan plan;
     bool merged;
     LIST_OF(struct strings) bugs; /* each signature is in one */
+    struct symptom_bugs symptoms; /* of a gate */
     struct strings grouped;
     struct strings
         added; /* "TRIAL LEAD" of those that have a hunt's scenario */
@@ -102,8 +104,10 @@ collect_header(struct collection *c)
     string_set(&n->seed, seed);
     n->started_s =
         MAX(leftovers_parse_utc(night_source_start(s)), 0) / NS_PER_S;
-    if (c->old == NULL)
+    if (c->old == NULL) {
         night_note_entries(n, s->known);
+        n->by_cause = s->gate != NULL;
+    }
     free(TAKE(n->known));
     if (s->known->count > 0)
         n->known = night_store_put_file(c->store, s->known->file);
@@ -320,7 +324,8 @@ collect_hunt_finding(struct collection *c, const json_t *finding)
                               : night_store_put_file(c->store, scenario);
 }
 
-/* A hunt's groups know its shrinks, so they come first. */
+/* A hunt's groups know its shrinks, and a gate's its rows, so they come first.
+ */
 static void
 collect_bugs(struct collection *c)
 {
@@ -333,6 +338,11 @@ collect_bugs(struct collection *c)
     json_array_foreach (json_object_get(c->source->hunt, "findings"), i,
                         finding)
         collect_hunt_finding(c, finding);
+    if (c->night->by_cause)
+        c->symptoms =
+            symptoms_group(c->source->ledger, &c->plan.plan, c->source->known);
+    FOR_EACH (bug, c->symptoms)
+        collect_add_bug(c, &bug->signatures);
     groups_find(c->source->ledger, &c->plan.plan, c->source->known, NULL,
                 &groups);
     FOR_EACH (group, groups.bugs)
@@ -353,6 +363,43 @@ collect_system_of(const struct collection *c, const struct ledger_trial *t,
                     strings_have(&c->night->systems, r->system))
                     return r->system;
     return row != NULL ? row->system : c->night->systems.items[0];
+}
+
+/* Returns whether a fault of the row waits for an acknowledgement before a
+ * sync.
+ */
+static bool
+collect_awaits_bug(const struct gate_row *row)
+{
+    const json_t *fault, *trigger;
+    size_t i, k;
+
+    json_array_foreach (json_get_path(row->definition, "nemesis", "faults"), i,
+                        fault)
+        json_array_foreach (json_object_get(fault, "on"), k, trigger)
+            if (json_object_get(trigger, "early_ack") != NULL)
+                return true;
+    return false;
+}
+
+/* A row whose fault vanishes with the fix must not become the retest. */
+static void
+collect_other_rows(const struct collection *c, struct night_runs *r,
+                   const struct ledger_trial *t, const struct gate_row *row)
+{
+    if (row != NULL && collect_awaits_bug(row))
+        return;
+    FOR_EACH (bug, c->symptoms) {
+        struct failure_rate rate = {0};
+
+        if (strings_have(&bug->signatures, r->lead))
+            rate = symptoms_rate_elsewhere(bug, c->source->ledger,
+                                           &c->plan.plan, t);
+        if (rate.failed > 0) {
+            r->others = rate.runs;
+            r->others_failed = rate.failed;
+        }
+    }
 }
 
 static void
@@ -393,6 +440,8 @@ collect_trial(struct collection *c, const struct ledger_trial *record)
         if (r != NULL && r->scenario == NULL && c->source->gate != NULL &&
             (row == NULL || row->must == NULL))
             collect_gate_scenario(c, r, record, row);
+        if (r != NULL && row != NULL)
+            collect_other_rows(c, r, record, row);
         if (r != NULL)
             stored_scenarios_add(&c->scenarios, c->store, r);
     }
@@ -446,6 +495,7 @@ collect_night(struct night_store *store, const struct night_source *source)
     FOR_EACH (bug, c.bugs)
         schema_free(&strings_schema, bug);
     list_release(&c.bugs.list);
+    symptom_bugs_release(&c.symptoms);
     strings_release(&c.grouped);
     strings_release(&c.added);
     gate_verdict_plan_release(&c.plan);

@@ -6,6 +6,7 @@ libordeal_driver_a_SOURCES += \
 	%D%/leftovers.c %D%/leftovers.h \
 	%D%/next-steps.c %D%/next-steps.h \
 	%D%/open-findings.c %D%/open-findings.h \
+	%D%/recipe.c %D%/recipe.h \
 	%D%/retests.c %D%/retests.h \
 	%D%/sample.c %D%/sample.h \
 	%D%/tracker.c %D%/tracker.h

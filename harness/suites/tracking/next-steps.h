@@ -11,8 +11,9 @@
 #include "harness/suites/tracking/tracker.h"
 
 /* Sets those of a finding that has its scenario file. It leaves out the steps
- * that the user has taken. */
+ * that the user has taken. 'is_local': the scenario needs no machines. */
 void next_steps_set(const struct tracker *t, const struct night_source *source,
-                    const struct life *life, struct tracked_finding *f);
+                    const struct life *life, bool is_local,
+                    struct tracked_finding *f);
 
 #endif

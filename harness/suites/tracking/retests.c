@@ -18,6 +18,8 @@
 #define RETESTS_PLANNED_MIN_NS (40 * 60 * NS_PER_S)
 /* A finding that blocks a release gets so many turns for one of the others. */
 #define RETESTS_BLOCKING_TURNS 4
+/* With fewer runs, a measurement would hardly shorten the retest. */
+#define RETESTS_MEASURE_RUNS_MIN 4
 
 struct retesting {
     const struct retests *r;
@@ -26,8 +28,10 @@ struct retesting {
                           findings */
 };
 
+/* 's' may be NULL. */
 static struct retest_counts
-retests_count(const struct ledger *l, const struct life *life)
+retests_count(const struct ledger *l, const struct life *life,
+              const struct life_scenario *s)
 {
     struct retest_counts c = {0};
 
@@ -35,7 +39,8 @@ retests_count(const struct ledger *l, const struct life *life)
         for (size_t k = 0; k < life->scenario_count; k++)
             if (string_is(l->trials[i]->stored, life->scenarios[k].key)) {
                 c.started += l->trials[i]->state != LEDGER_INTERRUPTED;
-                c.running += l->trials[i]->state == LEDGER_STARTED;
+                *(s == &life->scenarios[k] ? &c.running : &c.beside) +=
+                    l->trials[i]->state == LEDGER_STARTED;
                 c.undecided += l->trials[i]->state == LEDGER_FINISHED &&
                                l->trials[i]->status != STATUS_PASSED &&
                                !ledger_trial_violates(l->trials[i]);
@@ -119,19 +124,31 @@ retests_check(struct retesting *x, const struct life *life,
     return NULL;
 }
 
+/* Notes an obstacle if it cannot. */
+static bool
+retests_can_run(struct retesting *x, const struct life *life,
+                const struct life_scenario *s)
+{
+    struct tracker *t = x->r->tracker;
+    char *obstacle;
+
+    if (DICT_GET(t->obstacles, s->key) != NULL)
+        return false;
+    if (DICT_GET(x->windows, s->key) != NULL ||
+        (obstacle = retests_check(x, life, s)) == NULL)
+        return true;
+    DICT_PUT(t->obstacles, s->key)->text = obstacle;
+    return false;
+}
+
 static const struct life_scenario *
 retests_scenario(struct retesting *x, const struct life *life)
 {
-    struct tracker *t = x->r->tracker;
     const struct life_scenario *s;
 
-    while ((s = tracker_scenario(t, life)) != NULL &&
-           DICT_GET(x->windows, s->key) == NULL) {
-        char *obstacle = retests_check(x, life, s);
-
-        if (obstacle != NULL)
-            DICT_PUT(t->obstacles, s->key)->text = obstacle;
-    }
+    while ((s = tracker_scenario(x->r->tracker, life)) != NULL &&
+           !retests_can_run(x, life, s))
+        continue;
     return s;
 }
 
@@ -156,6 +173,9 @@ retests_has_time(const struct retests *r, int64_t window_ns, bool owed)
     if (p->budget_ns > 0 &&
         next_ns > MIN(pool_left_ns(p), p->budget_ns / (owed ? 1 : 2)))
         return false;
+    if (r->only_found)
+        return MAX(used_ns + next_ns, RETESTS_MEASURE_RUNS_MIN * next_ns) <=
+               r->planned_ns / 100 * r->percent;
     return owed || used_ns == 0 ||
            used_ns + next_ns <= whole_ns / 100 * r->percent;
 }
@@ -177,6 +197,27 @@ retests_window_ns(const struct retesting *x, const struct life *life,
     return counts_get(&x->windows, s->key) + life_extension_ns(life, s);
 }
 
+/* Returns the best scenario if it needs a run, or else another one; or NULL. */
+static const struct life_scenario *
+retests_find_due(struct retesting *x, const struct life *life)
+{
+    const struct lives *lives = &x->r->tracker->lives;
+    const struct ledger *l = &x->r->pool->ledger;
+    const struct life_scenario *best = retests_scenario(x, life);
+    struct retest_counts c = retests_count(l, life, best);
+
+    if (best == NULL || retest_is_due(lives, life, best, c, x->r->measures))
+        return best;
+    if (!retest_may_confirm(lives, life, best, c))
+        return NULL;
+    for (const struct life_scenario *s = life->scenarios;
+         s < life->scenarios + life->scenario_count; s++)
+        if (retests_count(l, life, s).running < life_short_checks_missing(s) &&
+            retests_can_run(x, life, s))
+            return s;
+    return NULL;
+}
+
 /* Returns the scenario of the finding's next retest, or NULL. */
 static const struct life_scenario *
 retests_offer(struct retesting *x, const struct life *life,
@@ -184,16 +225,17 @@ retests_offer(struct retesting *x, const struct life *life,
 {
     struct tracker *t = x->r->tracker;
     const struct life_night *tonight = &life->nights[t->lives.place];
-    unsigned ended = c.started - c.running;
+    unsigned ended = c.started - c.running - c.beside;
     unsigned counted =
         MIN((unsigned)(tonight->failed + tonight->passed), ended);
     const struct life_scenario *s =
         ((x->r->only_blocking || life->stray) && life->state > TRACKED_OPEN) ||
-                (x->r->only_tested && tonight->failed + tonight->passed == 0)
+                (x->r->only_tested && tonight->failed + tonight->passed == 0) ||
+                (x->r->only_found && tonight->failed == 0)
             ? NULL
-            : retests_scenario(x, life);
+            : retests_find_due(x, life);
 
-    if (s == NULL || !retest_is_due(&t->lives, life, s, c, x->r->measures))
+    if (s == NULL)
         return NULL;
     if (fix_is_untestable(counted, ended - counted)) {
         for (; s != NULL; s = tracker_scenario(t, life))
@@ -211,6 +253,17 @@ retests_offer(struct retesting *x, const struct life *life,
                : NULL;
 }
 
+/* A run cannot tell this finding from another one, which would then hide it. */
+static bool
+retests_may_end_early(const struct retests *r)
+{
+    size_t unfixed = 0;
+
+    FOR_EACH (life, r->tracker->lives)
+        unfixed += life->state != TRACKED_FIXED;
+    return unfixed <= 1 && r->source(r->ctx).known->count == 0;
+}
+
 /* The first run on a new build has the seed that failed. On a build with the
  * bug, that would inflate the rate. */
 static bool
@@ -218,7 +271,7 @@ retests_launch(const struct retesting *x, const struct life *life,
                const struct life_scenario *s)
 {
     const struct retests *r = x->r;
-    struct retest_counts c = retests_count(&r->pool->ledger, life);
+    struct retest_counts c = retests_count(&r->pool->ledger, life, s);
     bool fixed = life->state == TRACKED_FIXED;
     bool same_seed =
         fixed ? c.started == 0
@@ -232,7 +285,8 @@ retests_launch(const struct retesting *x, const struct life *life,
     if (life_extension_ns(life, s) > 0)
         json_object_del(scenario, SCENARIO_PACED_KEY);
     if (c.started == 0) {
-        buf_printf(&line, "retesting the %s finding %s",
+        buf_printf(&line, "%s the %s finding %s",
+                   r->only_found ? "measuring" : "retesting",
                    tracked_state_names[life->state],
                    life->stray ? "of another branch or name, " : "");
         text_plain(&line, life->signatures.items[0],
@@ -249,6 +303,7 @@ retests_launch(const struct retesting *x, const struct life *life,
                    .definition = scenario,
                    .output = r->output,
                    .seed = same_seed ? s->failure->seed : NULL,
+                   .end_on_violation = retests_may_end_early(r),
                    .window_ns = retests_window_ns(x, life, s),
                    .target = {.uri = local ? NULL : r->uri,
                               .knobs = r->tracker->lives.now->knobs}}) != NULL;
@@ -266,7 +321,7 @@ retests_start(void *ctx)
     for (size_t i = 0; i < lives->count; i++) {
         const struct life *life =
             lives->items[(x->rotation + i) % lives->count];
-        struct retest_counts c = retests_count(&x->r->pool->ledger, life);
+        struct retest_counts c = retests_count(&x->r->pool->ledger, life, NULL);
         unsigned turn = life->state <= TRACKED_OPEN
                             ? c.started
                             : c.started * RETESTS_BLOCKING_TURNS + 1;
@@ -299,7 +354,9 @@ retests_tick(void *ctx)
 {
     const struct retesting *x = ctx;
 
-    gate_live_draw(x->r->live, x->r->pool, "retesting findings");
+    gate_live_draw(x->r->live, x->r->pool,
+                   x->r->only_found ? "measuring findings"
+                                    : "retesting findings");
 }
 
 unsigned
@@ -320,9 +377,9 @@ retests_run(const struct retests *r)
     pool_run(r->pool, &ops, &x);
     r->live->label = label;
     FOR_EACH (life, r->tracker->lives)
-        left_out +=
-            retests_owes(r, life, retests_count(&r->pool->ledger, life)) &&
-            retests_scenario(&x, life) != NULL;
+        left_out += retests_owes(r, life,
+                                 retests_count(&r->pool->ledger, life, NULL)) &&
+                    retests_scenario(&x, life) != NULL;
     counts_release(&x.windows);
     return left_out;
 }

@@ -16,6 +16,8 @@
  * measures what the rows have found. */
 #define RETESTS_FIRST_PERCENT 25
 #define RETESTS_PERCENT 33
+/* That of a gate which only measures. */
+#define RETESTS_MEASURE_PERCENT 25
 
 struct retests {
     struct tracker *tracker;
@@ -28,6 +30,7 @@ struct retests {
     int64_t planned_ns, overhead_ns;
     bool only_blocking; /* findings */
     bool only_tested;   /* those whose scenario has run; they have no share */
+    bool only_found;    /* those that have failed in this gate */
     /* Regression tests may exceed the share, and so may retest_exceeds_share().
      */
     bool of_release;

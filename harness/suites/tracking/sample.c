@@ -115,7 +115,7 @@ sample_is_wanted(const struct night_store *store, const char *system)
 
 /* Prints the findings whose scenario has run. */
 static void
-sample_print(const struct tracked *all)
+sample_print(const struct tracked *all, const char *dir)
 {
     CLEANUP(buf_release) struct buf text = {.max = DOC_BYTES_MAX};
     CLEANUP(doc_free_p) struct doc *d = doc_new();
@@ -123,8 +123,9 @@ sample_print(const struct tracked *all)
 
     FOR_EACH (f, all->findings)
         if (f->tested_now)
-            tracked_report_finding(d, LIST_ADD(own.findings, f));
-    tracked_report_next(d, tracked_find_urgent(&own, NULL));
+            tracked_report_finding(d, LIST_ADD(own.findings, f),
+                                   &(struct texts){0});
+    tracked_report_next(d, tracked_find_urgent(&own, NULL), dir);
     doc_write_text(&text, d,
                    (struct doc_layout){DOC_LOG, 0, SAMPLE_LABEL_WIDTH});
     terminal_print(stdout, buf_text(&text), SAMPLE_LABEL_WIDTH);
@@ -159,7 +160,7 @@ sample_record(const struct sample *s, bool quiet)
         log_warning("findings", "the runs are not on record: %s",
                     tracker.store.failure.text);
     else if (!quiet)
-        sample_print(&view);
+        sample_print(&view, s->dir);
 }
 
 void

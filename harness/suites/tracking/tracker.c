@@ -211,6 +211,16 @@ tracker_write_scenario(struct tracker *t, const struct night_source *source,
         f->scenario = TAKE(path);
 }
 
+static bool
+tracker_is_local(struct tracker *t, const struct life_scenario *s)
+{
+    const json_t *provider =
+        json_object_get(night_store_get_file(&t->store, s->key), "provider");
+
+    return json_string_is(json_object_get(provider, "name") ?: provider,
+                          TARGET_LOCAL);
+}
+
 static void
 tracker_complete(struct tracker *t, const struct night_source *source,
                  const struct life *life, bool files, struct tracked_finding *f)
@@ -232,7 +242,8 @@ tracker_complete(struct tracker *t, const struct night_source *source,
     if (files && life->state != TRACKED_FIXED)
         tracker_write_scenario(t, source, s ?: life->scenarios, f);
     if (f->obstacle == NULL)
-        next_steps_set(t, source, life, f);
+        next_steps_set(t, source, life, tracker_is_local(t, life->scenarios),
+                       f);
 }
 
 void

@@ -4,6 +4,7 @@ name: example
 description: a small sharded key-value server in Go
 client: bin/client               # runs on this host, once for each client
 capabilities: [register]         # the workloads that it can serve
+build: ./build.sh                # 'ordeal bisect' runs it for each commit
 binary: bin/server               # build.sh writes it; each node gets it in its PATH
 ports: [7000]
 # nodes: 1                       # for a server without peers

@@ -6,6 +6,7 @@ description: a small sharded key-value server in Java
 client: java -Xmx32m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp bin/kv.jar Client
 capabilities: [register]         # the workloads that it can serve
 packages: [openjdk-17-jre-headless] # Debian 12; on Debian 13 it is openjdk-21-jre-headless
+build: ./build.sh                # 'ordeal bisect' runs it for each commit
 files:                           # path on each node: file beside this one
   /data/opt/kv.jar: bin/kv.jar   # build.sh writes it
 ports: [7000]

@@ -18,6 +18,7 @@
 
 #define CANDIDATE_DIGEST_LEN 12
 #define CANDIDATE_LINES_SHOWN 5 /* of a list; the rest is folded */
+#define CANDIDATE_SUSPECTS_SHOWN 3
 #define CANDIDATE_FILES_MAX 200
 #define CANDIDATE_GATES_MAX 200 /* older ones are not searched */
 
@@ -301,8 +302,39 @@ candidate_add_pass(const struct gate_report *r, struct doc *parent, bool of_row,
     return fact;
 }
 
+/* 'good' is the commit of the last pass, or NULL. */
+static void
+candidate_add_suspects(const struct gate_report *r, struct doc *fact,
+                       const char *good)
+{
+    const struct gate_commit *now = &r->state->plan.commit;
+    CLEANUP(strings_release)
+    struct strings commits = commit_log_since(&r->state->plan, good);
+    struct doc *to = fact;
+
+    if (now->id == NULL)
+        return;
+    if (good == NULL)
+        buf_printf(&fact->text, "any up to %.*s, since no pass is on record",
+                   CANDIDATE_DIGEST_LEN, now->id);
+    else if (string_is(good, now->id))
+        buf_puts(&fact->text, now->dirty ? "the uncommitted changes"
+                                         : "none is new: this commit has "
+                                           "passed before, so the bug is rare");
+    else if (commits.count == 0)
+        buf_printf(&fact->text, "those after %.*s, up to %.*s",
+                   CANDIDATE_DIGEST_LEN, good, CANDIDATE_DIGEST_LEN, now->id);
+    for (size_t i = 0; i < commits.count; i++) {
+        if (i == CANDIDATE_SUSPECTS_SHOWN && commits.count > i + 1)
+            to = doc_add(fact, DOC_FOLD, "%zu%s more since the last pass",
+                         commits.count - i,
+                         commits.count >= COMMIT_LOG_MAX ? " or" : "");
+        doc_item(to, NULL, "%s", commits.items[i]);
+    }
+}
+
 void
-report_add_candidate(const struct gate_report *r)
+report_add_candidate(const struct gate_report *r, struct doc *suspects)
 {
     CLEANUP(last_pass_release) struct last_pass of_row = {0};
     CLEANUP(last_pass_release)
@@ -339,4 +371,9 @@ report_add_candidate(const struct gate_report *r)
     }
     if (pass != NULL && open != NULL && (last.has_later || last.state == NULL))
         doc_add(pass, DOC_DIM, " (any later pass may have been luck)");
+    if (suspects != NULL)
+        candidate_add_suspects(r, suspects,
+                               last.state != NULL ? last.state->plan.commit.id
+                               : open != NULL     ? open->good_commit
+                                                  : NULL);
 }

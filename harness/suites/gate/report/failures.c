@@ -8,9 +8,9 @@
 #include "artifacts/diagnosis/diagnosis.h"
 #include "artifacts/hunt/pictures.h"
 #include "artifacts/hunt/report.h"
+#include "artifacts/page/page.h"
 #include "base/file.h"
 #include "base/json-get.h"
-#include "base/paths.h"
 #include "base/text/quote.h"
 #include "harness/suites/gate/gate-internal.h"
 #include "harness/suites/gate/report/report.h"
@@ -178,27 +178,17 @@ failures_put_script(struct buf *script, const struct gate_report *r,
     failures_put_words(script, words);
 }
 
-/* The path is relative, so that the command also works in a copy. */
 void
 report_add_repeat(const struct gate_report *r, struct doc *parent,
                   const struct gate_row *row)
 {
     CLEANUP_FREE char *repro =
         xasprintf("%s/repro.sh", gate_row_attempt(row)->bundle ?: "");
-    CLEANUP_FREE char *above = xasprintf("%s/../..", r->source->dir);
-    CLEANUP_FREE char *near = path_from(r->source->home, repro);
-    CLEANUP_FREE char *inside = path_from(above, repro);
-    struct doc *fact = doc_fact(parent, "repeat", NULL), *copy;
 
-    if (!path_exists(repro))
-        return;
-    text_shell_word(&doc_add(fact, DOC_COMMAND, "sh ")->text, near);
-    if (near[0] != '/' || inside[0] == '/')
-        return;
-    copy =
-        doc_add(fact, DOC_PARAGRAPH, "or, in a copy of the output directory: ");
-    text_shell_word(&doc_add(doc_only(copy, DOC_FILES), DOC_CODE, "sh ")->text,
-                    inside);
+    if (path_exists(repro))
+        report_add_path(
+            r, doc_add(doc_fact(parent, "repeat", NULL), DOC_COMMAND, "sh "),
+            repro);
 }
 
 /* ---- for terminals ---- */
@@ -267,6 +257,8 @@ static void
 failures_add_findings(const struct gate_report *r, struct doc *card,
                       const struct gate_row *row, const struct ledger_trial *t)
 {
+    const struct gate_attempt *a = gate_row_attempt(row);
+
     for (size_t i = 0; i < t->finding_count; i++) {
         const struct ledger_finding *f = &t->findings[i];
         const struct gate_finding *entry =
@@ -278,8 +270,11 @@ failures_add_findings(const struct gate_report *r, struct doc *card,
             continue;
         label = xasprintf("%s finding", findings_word(r->state, entry));
         fact = doc_fact(card, label, NULL);
-        doc_add(report_link(fact, gate_row_attempt(row)->bundle, ""), DOC_CODE,
-                "%s", f->signature);
+        doc_add(a->bundle != NULL && json_array_find(a->manifest.findings,
+                                                     "signature", f->signature)
+                    ? page_link_witness(fact, a->bundle, f->signature)
+                    : report_link(fact, a->bundle, ""),
+                DOC_CODE, "%s", f->signature);
         doc_add(fact, DOC_PARAGRAPH, "%s", f->text ?: "");
     }
 }
@@ -333,6 +328,7 @@ report_add_failures(const struct gate_report *r)
             if (gate_outcome_is(row->outcome, status) &&
                 (row->blocking || status >= STATUS_INTERNAL))
                 failures_add_card(r, all, row, count++ < FAILURES_PICTURES_MAX);
+    doc_fold_rest(all, "The other rows that did not pass");
     if (r->hunt == NULL)
         return;
     report_link(s = doc_add(all, DOC_SECTION, NULL), hunt->directory,

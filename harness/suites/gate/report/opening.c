@@ -7,8 +7,6 @@
 #include "artifacts/hunt/report.h"
 #include "artifacts/untested.h"
 #include "base/json-get.h"
-#include "base/paths.h"
-#include "base/text/quote.h"
 #include "harness/suites/gate/budget.h"
 #include "harness/suites/gate/report/report.h"
 
@@ -138,9 +136,8 @@ static void
 opening_add_resume(const struct gate_report *r, struct doc *parent)
 {
     const struct gate_state *state = r->state;
-    CLEANUP_FREE char *dir = path_from(r->source->home, r->source->dir);
     int64_t left_out_ns = 0;
-    struct buf *command;
+    struct doc *command;
 
     FOR_EACH (row, state->rows)
         if (row->skipped == SKIP_LEFT_OUT && state->merged.count == 0 &&
@@ -148,22 +145,56 @@ opening_add_resume(const struct gate_report *r, struct doc *parent)
             left_out_ns += budget_row_ns(state, row);
     if (state->progress != GATE_INTERRUPTED && left_out_ns == 0)
         return;
-    command = doc_buf(doc_fact(parent, "resume", NULL), DOC_COMMAND);
-    buf_puts(command, "ordeal gate --resume ");
-    text_shell_word(command, dir);
+    command = doc_add(doc_fact(parent, "resume", NULL), DOC_COMMAND,
+                      "ordeal gate --resume ");
+    report_add_path(r, command, r->source->dir);
     if (left_out_ns > 0)
-        buf_printf(command, " --budget %" PRId64 "m",
-                   (int64_t)(left_out_ns / NS_PER_S / 60 + 2));
+        doc_add(command, DOC_PLAIN, " --budget %" PRId64 "m",
+                (int64_t)(left_out_ns / NS_PER_S / 60 + 2));
+}
+
+/* Returns the hunt's finding that the report is about, or NULL. */
+static const json_t *
+opening_find_hunted(const struct gate_report *r)
+{
+    return r->lead == NULL ? hunt_report_lead(r->hunt) : NULL;
+}
+
+/* Returns the signature that the first sentence tells of, or NULL. */
+static const char *
+opening_find_signature(const struct gate_report *r)
+{
+    const struct ledger_finding *found =
+        r->lead == NULL ? NULL : report_lead_finding(r, r->lead);
+
+    return found != NULL ? found->signature
+                         : json_get_string(opening_find_hunted(r), "lead");
+}
+
+static void
+opening_add_steps(const struct gate_report *r, struct doc *parent)
+{
+    tracked_report_next(
+        parent,
+        tracked_find_urgent(&r->state->tracked, opening_find_signature(r)),
+        r->source->dir);
+}
+
+static void
+opening_add_again(const struct gate_report *r, struct doc *parent)
+{
+    if (r->lead != NULL && r->lead->state == ROW_DONE)
+        report_add_repeat(r, parent, r->lead);
+    else if (opening_find_hunted(r) != NULL)
+        hunt_report_add_steps(parent, opening_find_hunted(r),
+                              r->state->hunt->directory);
+    opening_add_resume(r, parent);
 }
 
 void
 report_add_opening(const struct gate_report *r)
 {
-    const struct ledger_finding *found =
-        r->lead == NULL ? NULL : report_lead_finding(r, r->lead);
-    const json_t *hunted = r->lead == NULL ? hunt_report_lead(r->hunt) : NULL;
-    const char *signature =
-        found != NULL ? found->signature : json_get_string(hunted, "lead");
+    const char *signature = opening_find_signature(r);
     const struct tracked_finding *earlier =
         signature == NULL
             ? NULL
@@ -184,13 +215,20 @@ report_add_opening(const struct gate_report *r)
     next = doc_add(r->root, DOC_SECTION, NULL);
     if (r->state->outcome.status == STATUS_VIOLATION)
         doc_fact(next, "error", "%s", r->state->error ?: "");
-    if (r->lead != NULL && r->lead->state == ROW_DONE) {
+    if (r->lead != NULL && r->lead->state == ROW_DONE)
         report_add_row(r, next, r->lead);
-        report_add_repeat(r, next, r->lead);
-    } else if (hunted != NULL) {
-        hunt_report_add_steps(next, hunted, r->state->hunt->directory);
-    }
-    opening_add_resume(r, next);
-    tracked_report_next(next,
-                        tracked_find_urgent(&r->state->tracked, signature));
+    if (report_has_violation(r))
+        next = doc_only(doc_add(next, DOC_SECTION, NULL), DOC_TEXT);
+    opening_add_again(r, next);
+    opening_add_steps(r, next);
+}
+
+void
+report_add_next(const struct gate_report *r)
+{
+    struct doc *s = doc_only(doc_add(r->root, DOC_SECTION, NULL), DOC_FILES);
+
+    opening_add_steps(r, doc_mark(s, "next", NULL));
+    opening_add_again(r, s);
+    doc_fold_rest(s, "Further commands");
 }

@@ -6,12 +6,14 @@
 #include "artifacts/caveats.h"
 #include "artifacts/functions.h"
 #include "artifacts/held.h"
+#include "artifacts/hunt/report.h"
 #include "artifacts/page/page.h"
 #include "artifacts/suspects.h"
 #include "artifacts/untested.h"
 #include "base/file.h"
 #include "base/json-get.h"
 #include "base/paths.h"
+#include "base/text/quote.h"
 #include "base/text/terminal.h"
 #include "harness/scenario/steps.h"
 #include "harness/suites/gate/gate-internal.h"
@@ -29,15 +31,21 @@ report_link(struct doc *parent, const char *dir, const char *text)
 
 void
 report_link_rows(const struct gate_report *r, struct doc *parent,
-                 const struct row_numbers *numbers)
+                 const struct row_numbers *numbers, const char *signature)
 {
     FOR_EACH (number, *numbers) {
         const struct gate_row *row = gate_state_row(r->state, *number);
+        const struct gate_attempt *a =
+            row == NULL ? NULL : gate_row_attempt(row);
         CLEANUP_FREE char *text = xasprintf("row %" PRId64, *number);
 
         doc_add(parent, DOC_PLAIN, number == numbers->items[0] ? " " : ", ");
-        report_link(parent, row == NULL ? NULL : gate_row_attempt(row)->bundle,
-                    text);
+        if (a != NULL && a->bundle != NULL && signature != NULL &&
+            json_array_find(a->manifest.findings, "signature", signature))
+            buf_puts(&page_link_witness(parent, a->bundle, signature)->text,
+                     text);
+        else
+            report_link(parent, a == NULL ? NULL : a->bundle, text);
     }
 }
 
@@ -49,6 +57,17 @@ report_link_path(const struct gate_report *r, struct doc *parent,
     CLEANUP_FREE char *text = xasprintf("%s/" PAGE_FILE, near);
 
     report_link(parent, dir, text);
+}
+
+void
+report_add_path(const struct gate_report *r, struct doc *command,
+                const char *path)
+{
+    CLEANUP_FREE char *near = path_from(r->source->home, path);
+    struct buf *word = &doc_path(command, path)->text;
+
+    buf_reset(word);
+    text_shell_word(word, near);
 }
 
 /* ---- counts and notes ---- */
@@ -91,7 +110,7 @@ report_add_retests(const struct gate_report *r, struct doc *parent)
         buf_printf(
             &fact->text,
             "%" PRId64
-            " run%s for earlier findings, shown as one row for each scenario",
+            " run%s for open findings, shown as one row for each scenario",
             count, count == 1 ? "" : "s");
 }
 
@@ -149,7 +168,7 @@ static void
 report_add_outages(const struct gate_report *r)
 {
     struct doc *s = doc_add(r->root, DOC_SECTION, "Time without service");
-    struct texts pages = {0};
+    CLEANUP(texts_release) struct texts pages = {0};
 
     FOR_EACH (class, r->state->outages) {
         const struct gate_row *row = gate_state_row(r->state, class->worst_row);
@@ -160,9 +179,6 @@ report_add_outages(const struct gate_report *r)
     }
     outage_report(doc_weigh(s, 1, r->root->is_brief), &r->state->outages,
                   &pages);
-    FOR_EACH (page, pages)
-        free(page->text);
-    dict_release(&pages.dict);
 }
 
 /* ---- the whole ---- */
@@ -224,6 +240,23 @@ report_add_end(const struct gate_report *r)
         r->state);
 }
 
+/* The leading row comes first, since the report tells of its run. */
+static void
+report_find_witnesses(struct gate_report *r, const struct gate_row *row)
+{
+    const json_t *one;
+    size_t i;
+
+    FOR_EACH (a, row->attempts)
+        json_array_foreach (a->manifest.findings, i, one)
+            if (a->bundle != NULL && row->canary == NULL && row->bug == NULL &&
+                DICT_GET(r->witnesses, json_get_text(one, "signature")) ==
+                    NULL &&
+                path_exists(a->bundle))
+                DICT_PUT(r->witnesses, json_get_text(one, "signature"))->text =
+                    xstrdup(a->bundle);
+}
+
 struct gate_report
 report_init(const struct gate_source *s)
 {
@@ -237,11 +270,20 @@ report_init(const struct gate_source *s)
                                 .lead = report_choose_lead(s->state)};
 }
 
+bool
+report_has_violation(const struct gate_report *r)
+{
+    return r->state->outcome.ended
+               ? r->state->outcome.status == STATUS_VIOLATION
+               : r->lead != NULL;
+}
+
 void
 report_release(struct gate_report *r)
 {
     json_decref(TAKE(r->saved));
     json_decref(TAKE(r->hunt));
+    texts_release(&r->witnesses);
 }
 
 /* Returns whether it is a pass without a finding to show. */
@@ -254,37 +296,94 @@ report_is_brief(const struct gate_source *s)
            !terminal_is_verbose();
 }
 
+static void
+report_add_progress(const struct gate_report *r)
+{
+    size_t total = 0, done = 0;
+    struct doc *running;
+
+    if (r->state->progress != GATE_RUNNING)
+        return;
+    FOR_EACH (row, r->state->rows) {
+        total += row->state <= ROW_DONE;
+        done += row->state == ROW_DONE;
+    }
+    doc_add(
+        doc_only(doc_fact(r->root, "progress", "%zu of %zu rows have ended ",
+                          done, total),
+                 DOC_FILES),
+        DOC_FIGURE,
+        "<progress aria-label=\"rows\" value=\"%zu\" max=\"%zu\"></progress>",
+        done, total);
+    running = doc_only(doc_fact(r->root, "running", NULL), DOC_FILES);
+    FOR_EACH (row, r->state->rows)
+        if (row->state == ROW_RUNNING) {
+            doc_add(running, DOC_PLAIN, running->parts.count > 0 ? ", " : NULL);
+            report_link(running, gate_row_attempt(row)->bundle, row->scenario);
+        }
+}
+
+/* The first screen of a violation has what broke, the next command, the commits
+ * to suspect, and the grid. Returns the place for those commits, or NULL. */
+static struct doc *
+report_add_first_screen(const struct gate_report *r)
+{
+    struct doc *suspects;
+
+    report_add_title(r);
+    report_add_opening(r);
+    report_add_progress(r);
+    if (untested_leads(r->saved))
+        report_add_untested(r, r->root);
+    report_add_broken(r);
+    if (!report_has_violation(r)) {
+        held_report_checks(r->root, json_object_get(r->saved, "properties"));
+        return NULL;
+    }
+    suspects = doc_fact(r->root, "suspected commits", NULL);
+    report_add_next(r);
+    report_add_promises(r, DOC_FILES);
+    return doc_mark(doc_only(suspects, DOC_FILES), "suspected", NULL);
+}
+
 struct doc *
 gate_report_new(const struct gate_source *s)
 {
     CLEANUP(report_release) struct gate_report r = report_init(s);
     const json_t *properties = json_object_get(r.saved, "properties");
     bool passed = gate_outcome_is(s->state->outcome, STATUS_PASSED);
+    struct doc *suspects;
 
+    if (r.lead != NULL)
+        report_find_witnesses(&r, r.lead);
+    FOR_EACH (row, s->state->rows)
+        report_find_witnesses(&r, row);
+    if (r.hunt != NULL)
+        hunt_report_list_witnesses(r.hunt, s->state->hunt->directory,
+                                   &r.witnesses);
     r.root = doc_new();
     r.root->is_brief = report_is_brief(s);
-    report_add_title(&r);
-    report_add_opening(&r);
-    if (untested_leads(r.saved))
-        report_add_untested(&r, r.root);
-    report_add_broken(&r);
-    held_report_checks(r.root, properties);
+    suspects = report_add_first_screen(&r);
     report_add_findings(&r);
     report_add_other_rows(&r);
     report_add_entries(&r);
+    if (suspects != NULL)
+        held_report_checks(
+            doc_only(doc_add(r.root, DOC_SECTION, "Checks"), DOC_FILES),
+            properties);
     /* A list of commits may be long, and explains only a failure. */
     if (!passed)
-        report_add_candidate(&r);
+        report_add_candidate(&r, suspects);
     report_add_failures(&r);
     suspects_report(r.root, s->state->suspects);
-    report_add_promises(&r);
+    report_add_promises(&r, suspects == NULL ? DOC_ALL : DOC_TEXT);
     held_report(r.root, properties, s->layout);
     report_add_outages(&r);
     if (!untested_leads(r.saved))
         report_add_untested(&r, r.root);
     functions_report(r.root, s->dir);
     if (passed)
-        report_add_candidate(&r);
+        report_add_candidate(&r, NULL);
     report_add_all_rows(&r);
     held_report_table(r.root, properties);
     report_add_claims(&r);

@@ -12,6 +12,7 @@ struct gate_report {
     json_t *saved;               /* the state as gate.json has it */
     json_t *hunt;                /* its hunt.json, or NULL */
     const struct gate_row *lead; /* it explains the status best; or NULL */
+    struct texts witnesses; /* a bundle for each signature, if one is left */
 };
 
 /* ---- report.c ---- */
@@ -22,18 +23,29 @@ void report_release(struct gate_report *r);
 
 /* Adds a link to the report in 'dir', which may be NULL. */
 struct doc *report_link(struct doc *parent, const char *dir, const char *text);
-/* Adds " row 1, row 4", with links to their runs. */
+/* Adds " row 1, row 4", with links to their runs, or to the witnesses
+ * of a signature in them. */
 void report_link_rows(const struct gate_report *r, struct doc *parent,
-                      const struct row_numbers *numbers);
+                      const struct row_numbers *numbers, const char *signature);
 /* Adds the path of the report in 'dir', as a link. */
 void report_link_path(const struct gate_report *r, struct doc *parent,
                       const char *dir);
+
+/* Adds a file to a command that is run where the gate was. */
+void report_add_path(const struct gate_report *r, struct doc *command,
+                     const char *path);
+
+/* Returns whether the gate has found a violation, even if it has not ended. */
+bool report_has_violation(const struct gate_report *r);
 
 /* ---- opening.c: what happened, and what to run next ---- */
 
 /* Appends the first sentence, without its full stop. */
 void report_put_sentence(struct buf *out, const struct gate_report *r);
 void report_add_opening(const struct gate_report *r);
+/* Adds the commands of a violation for files: the first, and the rest folded.
+ */
+void report_add_next(const struct gate_report *r);
 
 /* ---- failures.c ---- */
 
@@ -60,13 +72,14 @@ void report_add_failures(const struct gate_report *r);
 void report_add_broken(const struct gate_report *r);
 void report_add_findings(const struct gate_report *r);
 void report_add_entries(const struct gate_report *r);
-void report_add_promises(const struct gate_report *r);
+void report_add_promises(const struct gate_report *r, unsigned media);
 void report_add_untested(const struct gate_report *r, struct doc *parent);
 void report_add_all_rows(const struct gate_report *r);
 void report_add_claims(const struct gate_report *r);
 
 /* ---- candidate.c: the commit, the build, and what has changed ---- */
 
-void report_add_candidate(const struct gate_report *r);
+/* 'suspects' gets the commits since the last pass. It may be NULL. */
+void report_add_candidate(const struct gate_report *r, struct doc *suspects);
 
 #endif

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "artifacts/held.h"
+#include "artifacts/page/page.h"
 #include "artifacts/suspects.h"
 #include "artifacts/untested.h"
 #include "base/clock.h"
@@ -15,17 +16,43 @@
 
 /* ---- findings ---- */
 
-static void
+/* Returns the finding that names the bug of which 'f' is a symptom, or 'f'. */
+static const struct gate_finding *
+results_find_lead(const struct gate_state *state, const struct gate_finding *f)
+{
+    FOR_EACH (bug, state->tracked.findings) {
+        if (!bug->failed_now || !strings_have(&bug->signatures, f->signature))
+            continue;
+        FOR_EACH (lead, state->findings)
+            if (string_is(lead->signature, bug->signature) &&
+                lead->state == f->state)
+                return lead;
+        FOR_EACH (first, state->findings)
+            if (strings_have(&bug->signatures, first->signature) &&
+                first->state == f->state)
+                return first;
+    }
+    return f;
+}
+
+/* Returns its line. A symptom stands below the line of its bug. */
+static struct doc *
 results_add_finding(const struct gate_report *r, struct doc *parent,
                     const struct gate_finding *f, struct strings *explained)
 {
     const struct tracked_finding *earlier =
         tracked_find_recurrence(&r->state->tracked, f->signature);
-    struct doc *fact = doc_fact(parent, findings_word(r->state, f), NULL);
+    struct doc *fact = parent->kind == DOC_FACT
+                           ? doc_add(parent, DOC_PARAGRAPH, "also ")
+                           : doc_fact(parent, findings_word(r->state, f), NULL);
+    const struct named_text *bundle = DICT_GET(r->witnesses, f->signature);
     const char *hint = suspects_setting_hint(f->setting);
     struct buf *line;
 
-    doc_add(fact, DOC_CODE, "%s", f->signature);
+    doc_add(bundle == NULL
+                ? fact
+                : page_link_witness(fact, bundle->text, f->signature),
+            DOC_CODE, "%s", f->signature);
     line = doc_buf(fact, DOC_PLAIN);
     if (f->runs > 0)
         buf_printf(line, "  (%" PRId64 " run%s)", f->runs,
@@ -44,7 +71,7 @@ results_add_finding(const struct gate_report *r, struct doc *parent,
         doc_web_link(fact, f->link);
     }
     report_link_rows(r, doc_only(doc_add(fact, DOC_PLAIN, NULL), DOC_FILES),
-                     &f->rows);
+                     &f->rows, f->signature);
     if (earlier != NULL && strings_add(explained, earlier->id)) {
         CLEANUP_FREE char *why = tracked_explain(earlier);
 
@@ -53,6 +80,7 @@ results_add_finding(const struct gate_report *r, struct doc *parent,
     if (hint != NULL && f->state == FINDING_NEW &&
         r->state->plan.target.system != NULL && strings_add(explained, hint))
         doc_add(fact, DOC_PARAGRAPH, "%s", hint);
+    return fact;
 }
 
 /* Adds entries for the file of known findings, ready to be pasted. */
@@ -101,10 +129,19 @@ report_add_findings(const struct gate_report *r)
     struct doc *s =
         doc_weigh(doc_add(r->root, DOC_SECTION, "Findings"), 3, false);
 
-    FOR_EACH (f, r->state->findings)
-        results_add_finding(r, s, f, &explained);
+    FOR_EACH (f, r->state->findings) {
+        struct doc *line = results_find_lead(r->state, f) == f
+                               ? results_add_finding(r, s, f, &explained)
+                               : NULL;
+
+        FOR_EACH (symptom, r->state->findings)
+            if (symptom != f && line != NULL &&
+                results_find_lead(r->state, symptom) == f)
+                results_add_finding(r, line, symptom, &explained);
+    }
     s = doc_add(r->root, DOC_SECTION, "Over all gates and hunts");
-    tracked_report(doc_weigh(s, 3, false), &r->state->tracked, true);
+    tracked_report(doc_weigh(s, 3, false), &r->state->tracked, true,
+                   &r->witnesses);
 }
 
 /* ---- promises ---- */
@@ -188,7 +225,8 @@ results_add_cell(const struct gate_report *r, struct doc *row,
     }
     if (cell->state != CELL_UNTESTED)
         doc_only(doc_add(d, DOC_PLAIN, " %zu", shown.count), DOC_TEXT);
-    report_link_rows(r, doc_only(doc_add(d, DOC_DIM, NULL), DOC_FILES), &shown);
+    report_link_rows(r, doc_only(doc_add(d, DOC_DIM, NULL), DOC_FILES), &shown,
+                     NULL);
 }
 
 static bool
@@ -242,11 +280,11 @@ results_add_reasons(struct doc *parent, const struct gate_state *state)
 }
 
 void
-report_add_promises(const struct gate_report *r)
+report_add_promises(const struct gate_report *r, unsigned media)
 {
     CLEANUP(strings_release)
     struct strings classes = results_list_classes(r->state);
-    struct doc *s = doc_add(r->root, DOC_SECTION, "Promises");
+    struct doc *s = doc_only(doc_add(r->root, DOC_SECTION, "Promises"), media);
     struct doc *table =
         doc_table(s, "promises", "PROMISE|workload|promise|canary");
     struct doc *head = doc_mark(table, "promises", NULL)->parts.items[0];

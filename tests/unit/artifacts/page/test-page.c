@@ -90,7 +90,8 @@ test_violation(void)
     setup(&f, 3000, true);
     CHECK(says(&f, "violation"));
     CHECK(says_in(&f, "wrong", "read"));
-    CHECK(says_in(&f, "wrong", "event 40 to 41"));
+    CHECK(
+        says_in(&f, "wrong", "request in event <a href=\"#event=40\">40</a>"));
     CHECK(says_in(&f, "due", "it reads"));
     CHECK(says_in(&f, "fault", "none"));
     CHECK(says_in(&f, "node", "n2"));
