@@ -6,7 +6,7 @@
  *   fill spec -> (provision -> install -> ... )* -> close
  *
  * The first provision makes the nodes. Each later one resets them to first
- * data: a new boot with an empty /data.
+ * data: a clean start with an empty /data.
  *
  * Threads: the owner's.
  */

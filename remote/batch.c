@@ -190,8 +190,8 @@ batch_take_step(const struct remote_batch *b, const struct batch_step *step,
                 struct batch_stream *out, struct batch_stream *errors,
                 struct error *err)
 {
-    CLEANUP(exec_result_release) struct exec_result own;
-    struct exec_result *result = step->answer ?: &own;
+    CLEANUP(exec_result_release) struct exec_result own = {0};
+    struct exec_result *result = step->answer != NULL ? step->answer : &own;
     char status[BATCH_STATUS_LEN + 1] = "";
     const char *said;
     bool whole;

@@ -241,6 +241,15 @@ daemon_ask(void *ctx, struct error *err)
     return daemon_look(q->daemon, q->answer, err);
 }
 
+int
+daemon_look_with_proc(const struct daemon *d, int32_t pid,
+                      struct guest_process *ret_process, struct process_id *ret,
+                      struct error *err)
+{
+    return guest_process_look_and(d->n.remote, pid, ret_process, daemon_ask,
+                                  &(struct daemon_question){d, ret}, err);
+}
+
 static int
 daemon_prove_node_down(struct fault *f, const struct daemon *d, enum proof *ret,
                        struct error *err)
@@ -254,8 +263,7 @@ daemon_prove_node_down(struct fault *f, const struct daemon *d, enum proof *ret,
         return error_set(
             err, ERROR_ENVIRONMENT,
             "node '%s': its daemon was not checked before the fault", d->label);
-    if (guest_process_look_and(d->n.remote, before->pid, &look, daemon_ask,
-                               &(struct daemon_question){d, &now}, err) < 0)
+    if (daemon_look_with_proc(d, before->pid, &look, &now, err) < 0)
         return -1;
     alive = guest_process_is(&look, before);
     rebooted = strcmp(look.boot_id, before->boot_id) != 0;

@@ -44,6 +44,13 @@ unsigned daemon_list(const struct fault_world *w, unsigned node,
 struct process_id *daemon_before(const struct fault *f, const struct daemon *d);
 int daemon_look(const struct daemon *d, struct process_id *ret,
                 struct error *err);
+
+struct guest_process; /* guest.h */
+
+/* The same, and in that round trip what /proc says of 'pid'. */
+int daemon_look_with_proc(const struct daemon *d, int32_t pid,
+                          struct guest_process *ret_process,
+                          struct process_id *ret, struct error *err);
 bool daemon_is_gone(void *ctx); /* for a poll; 'ctx' is the daemon */
 
 /* fault_look_each() for each service that the fault hits on each target. */

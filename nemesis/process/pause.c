@@ -89,8 +89,7 @@ pause_look(struct fault *f, const struct daemon *d, bool want_stopped,
     char state[2] = "";
     bool same, stopped;
 
-    if (guest_process_look(d->n.remote, before->pid, &look, err) < 0 ||
-        daemon_look(d, &now, err) < 0)
+    if (daemon_look_with_proc(d, before->pid, &look, &now, err) < 0)
         return -1;
     same = guest_process_is(&look, before);
     state[0] = look.exists ? look.state : '-';

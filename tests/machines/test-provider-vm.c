@@ -18,6 +18,7 @@
 
 #include "base/arena.h"
 #include "base/collections.h"
+#include "base/crc32c.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/orphans.h"
@@ -782,6 +783,25 @@ test_the_cache_mends_itself(void)
     CHECK(after != NULL && (new_len != len || memcmp(before, after, len) != 0));
 }
 
+/* The checksum is right, but QEMU gets only half of its stream. */
+static void
+test_a_guest_boots_if_it_cannot_be_restored(void)
+{
+    CLEANUP_FREE char *path = only_saved_guest(), *data = NULL;
+    size_t len = 0;
+    uint32_t sum;
+
+    CHECK(path != NULL && (data = file_read(path, SIZE_MAX, &len, &f.err)));
+    sum = crc32c(0, data, len / 2);
+    memcpy(data + len / 2, &sum, sizeof(sum));
+    CHECK_OK(file_write_atomic(path, data, len / 2 + sizeof(sum), 0600, &f.err),
+             &f.err);
+    setup(1);
+    CHECK(!is_restored(0) && !path_exists(path));
+    CHECK_STR(shell(0, "hostname; ls /run/ordeal-shared"), "n1\nlost+found\n");
+    teardown();
+}
+
 static int
 saved_main(void *arg)
 {
@@ -791,6 +811,7 @@ saved_main(void *arg)
     RUN(test_a_reset_keeps_only_the_shared_disk);
     RUN(test_a_guest_reboots_only_if_its_kernel_has_changed);
     RUN(test_the_cache_mends_itself);
+    RUN(test_a_guest_boots_if_it_cannot_be_restored);
     RUN(test_nothing_is_left);
     dir_remove(scratch, &f.err);
     return tap_done();

@@ -647,6 +647,54 @@ test_libvirt_accepts_the_description(void)
     }
 }
 
+/* Asks in a new process, and returns how often QEMU has run so far. */
+static long
+count_probes(const char *dir, bool forgets)
+{
+    CLEANUP_FREE char *path = xasprintf("%s:%s", dir, getenv("PATH"));
+    CLEANUP_FREE char *calls = xasprintf("%s/calls", dir);
+    struct stat st = {0};
+    pid_t pid = fork();
+
+    if (pid == 0) {
+        unsetenv("ORDEAL_GUEST_ARCH");
+        unsetenv("ORDEAL_REQUIRE_KVM");
+        setenv("PATH", path, 1);
+        setenv("ORDEAL_CACHE_DIR", dir, 1);
+        if (forgets)
+            accelerator_forget();
+        _exit(accelerator_choose(dir, NULL, 0));
+    }
+    waitpid(pid, NULL, 0);
+    stat(calls, &st);
+    return st.st_size;
+}
+
+/* Nothing is probed, or remembered, without the device. */
+static void
+test_the_probe_of_kvm_is_remembered(void)
+{
+    static const char refuses[] = "#!/bin/sh\necho >>\"${0%/*}/calls\"; exit 1";
+    CLEANUP_FREE char *dir = xasprintf("%s/probe", scratch);
+    CLEANUP_FREE char *kernel = xasprintf("%s/vmlinuz", dir);
+    long each = accelerator_check_device(&err) == 0;
+
+    CHECK_OK(dir_make(dir, 0700, &err), &err);
+    CHECK_OK(file_write_atomic(kernel, "k", 1, 0600, &err), &err);
+    for (size_t i = 0; i < ARRAY_LEN(architectures); i++) {
+        CLEANUP_FREE char *qemu =
+            xasprintf("%s/%s", dir, architecture_named(architectures[i])->qemu);
+
+        CHECK_OK(file_write_atomic(qemu, refuses, strlen(refuses), 0700, &err),
+                 &err);
+    }
+    CHECK_INT(count_probes(dir, false), each);
+    CHECK_INT(count_probes(dir, false), each);
+    CHECK_INT(count_probes(dir, true), 2 * each);
+    CHECK_OK(file_write_atomic(kernel, "other", 5, 0600, &err), &err);
+    CHECK_INT(count_probes(dir, false), 3 * each);
+}
+
 static void
 test_a_virtual_cpu_runs_or_the_reason_is_known(void)
 {
@@ -897,6 +945,7 @@ main(void)
     RUN(test_guests_have_one_of_two_architectures);
     RUN(test_nodes_get_programs_of_their_architecture);
     RUN_IF("virt-xml-validate", test_libvirt_accepts_the_description);
+    RUN(test_the_probe_of_kvm_is_remembered);
     RUN(test_a_virtual_cpu_runs_or_the_reason_is_known);
     RUN(test_processes_of_a_directory_are_found_and_ended);
     RUN(test_the_supervisor_reaps_and_passes_on);
