@@ -162,17 +162,23 @@ row_write(node_set targets)
                      &f.err);
 }
 
-/* Seconds since its boot, by the guest's own clock. */
+/* Seconds since its SSH server started, by the guest's own clock. The uptime of
+ * a restored guest includes the boot of the saved one. */
 static double
 row_uptime(node_set targets)
 {
-    static const char *const argv[] = {"cat", "/proc/uptime", NULL};
+    static const char *const argv[] = {
+        "sh", "-c",
+        "awk 'NR == 1 { up = $1; next } { print up - $22 / 100 }' /proc/uptime "
+        "/proc/$(cat /run/ordeal/ssh.pid)/stat",
+        NULL};
     CLEANUP(exec_result_release) struct exec_result result;
 
     exec_result_init(&result);
     CHECK_OK(remote_exec(&f.deployment.remotes[__builtin_ctz(targets)], argv,
                          NULL, &result, &f.err),
              &f.err);
+    CHECK_INT(result.status, 0);
     return strtod(buf_text(&result.out), NULL);
 }
 
