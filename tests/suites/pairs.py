@@ -75,7 +75,7 @@ def ten_minutes_on_etcd_cover_the_basic_pairs(w: World) -> None:
               *itertools.product((f"nodes {count}" for count in (1, 2, 3, 5, 6, 7)), CRASHES)]
     missing = [pair for pair in wanted if frozenset(pair) not in met]
     assert missing == [("episode stall", "workload lock")], missing  # it is exempt from slow disks
-    assert any(one["name"] == "api" for t in w.trials()[:4] for one in t["workloads"])
+    assert any(one["name"] == "api" for t in w.trials()[:5] for one in t["workloads"])
     for t in w.trials():
         if any(one["name"] == "lock" for one in t["workloads"]):
             assert not any(re.match("clock|disk|io", f["fault"]) for f in t["faults"])

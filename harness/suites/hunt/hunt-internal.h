@@ -164,6 +164,8 @@ void hunt_end_saving(struct hunt *h);
 
 /* Tries the next cluster size if that is due, and returns whether it does. */
 bool hunt_start_size(struct hunt *h);
+/* Returns whether it is still unknown if a single node starts. */
+bool hunt_awaits_single_node(const struct hunt *h);
 void hunt_watch_size(struct hunt *h);
 void hunt_end_size(struct hunt *h);
 

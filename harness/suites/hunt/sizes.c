@@ -65,6 +65,13 @@ hunt_start_size(struct hunt *h)
     return h->sizing != NULL;
 }
 
+bool
+hunt_awaits_single_node(const struct hunt *h)
+{
+    return h->state.trial_count == 0 ||
+           (h->sizing != NULL && h->state.sizes.count == 0);
+}
+
 void
 hunt_watch_size(struct hunt *h)
 {

@@ -194,9 +194,7 @@ focus_next(struct hunt *h, void *state, const struct source_turn *offer)
     struct draft *draft = NULL;
     struct focus_sort *sort;
 
-    /* They wait until it is known whether a single node starts. */
-    if (left_ms < HUNT_EPISODE_MIN_MS || h->state.trial_count == 0 ||
-        (h->sizing != NULL && h->state.sizes.count == 0))
+    if (left_ms < HUNT_EPISODE_MIN_MS || hunt_awaits_single_node(h))
         return NULL;
     while (draft == NULL && h->focus.opening.count > 0)
         draft = focus_next_opener(h, left_ms);

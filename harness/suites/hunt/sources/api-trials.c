@@ -15,30 +15,21 @@ constexpr unsigned API_TURNS_APART = 12;
 /* Its restarts come after the window, which alone the scheduler counts. */
 constexpr int64_t API_TRIAL_NS = 30 * NS_PER_S;
 
-struct api_turns {
-    unsigned count;
-    bool had_single_node;
-};
-
-/* The first trial does not wait for a single node to be tried. So the opening
- * turn, which prefers one, is taken again once one has started. */
+/* The first one has a single node if it can. A cluster restarts so slowly that
+ * its replays of a difference take minutes. */
 static struct draft *
 api_trials_next(struct hunt *h, void *state, const struct source_turn *turn)
 {
-    struct api_turns *turns = state;
-    bool opens = !turns->had_single_node && counts_get(&h->state.sizes, "1");
+    unsigned *count = state;
 
-    if (turn->left_ns < API_TRIAL_NS ||
-        turns->count >= MAX(API_FIRST_COUNT, turn->number / API_TURNS_APART))
+    if (hunt_awaits_single_node(h) || turn->left_ns < API_TRIAL_NS ||
+        *count >= MAX(API_FIRST_COUNT, turn->number / API_TURNS_APART))
         return nullptr;
-    turns->had_single_node |= opens;
-    turns->count++;
-    return focus_draw_mixed_in(h, &directed_api_restarts,
-                               opens ? 0 : turns->count - 1, 0);
+    return focus_draw_mixed_in(h, &directed_api_restarts, (*count)++, 0);
 }
 
 const struct source source_api = {
     .name = "api-restarts",
-    .state_size = sizeof(struct api_turns),
+    .state_size = sizeof(unsigned),
     .next = api_trials_next,
 };
