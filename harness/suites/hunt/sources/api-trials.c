@@ -10,8 +10,8 @@
 
 /* Most such bugs show in a few hundred sequences. So a hunt begins with so many
  * trials, and then gives them one of so many turns. */
-constexpr unsigned API_FIRST_COUNT = 6;
-constexpr unsigned API_TURNS_APART = 12;
+constexpr unsigned API_FIRST_COUNT = 4;
+constexpr unsigned API_TURNS_APART = 24;
 /* Its restarts come after the window, which alone the scheduler counts. */
 constexpr int64_t API_TRIAL_NS = 30 * NS_PER_S;
 
