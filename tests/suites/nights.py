@@ -78,7 +78,8 @@ def seven_nights(p: Project, kind: str) -> None:
     p.play(1, VIOLATION, kind=kind)
     p.expect("open", "open")
     # The page's good commit is the lucky one. Its scenario is downloaded into a clone.
-    file, options = re.findall(r"ordeal bisect (\S+)([^<]*)", p.page().read_text())[0]
+    page = re.sub("</?span[^>]*>", "", p.page().read_text())
+    file, options = re.findall(r"ordeal bisect (\S+)([^<]*)", page)[0]
     shutil.copy(p.page().with_name(Path(file).name), p.home / "download.yaml")
     p.must(f"ordeal bisect ../download.yaml {html.unescape(options)} | "
            "grep 'first bad commit.*Speed up reads'")
