@@ -292,10 +292,12 @@ static const struct {
 };
 
 static const char *
-local_node_fix(const struct error *err)
+local_node_fix(const struct error *err, const char *what)
 {
     if (err->code == ENOENT)
         return "install bubblewrap";
+    if (strstr(what, "Can't find source path") != NULL)
+        return "restore that file; if it is Ordeal's, install Ordeal again";
     for (size_t i = 0; i < ARRAY_LEN(local_node_limits); i++) {
         struct error ignored;
         const char *path = local_node_limits[i].path;
@@ -333,7 +335,7 @@ local_node_explain(const char *console, size_t from, struct error *err)
                   first.text);
     else
         error_set(err, ERROR_ENVIRONMENT, "%.300s; fix: %s", what,
-                  local_node_fix(&first));
+                  local_node_fix(&first, what));
 }
 
 struct namespace_port *
