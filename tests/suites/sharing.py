@@ -119,7 +119,9 @@ def test_a_finding_belongs_to_the_workload_that_failed(w: World) -> None:
         "kv-register-pause": "passed", "kv-set-pause": "violation", "kv-counter-pause": "passed"}
     (stored,) = w.paths("runs/findings/files/*.yaml")
     text = stored.read_text()
-    assert "kv-set-pause" in text and "more_workloads" not in text and "register" not in text, text
+    stored = json.loads(text)  # the bug may need the load of the others
+    assert (stored["id"], stored["workload"]["name"]) == ("kv-set-pause", "set"), text
+    assert len(stored["more_workloads"]) == len(WORKLOADS) - 1, text
 
 
 def test_a_finding_of_all_workloads_counts_their_run_once(w: World) -> None:

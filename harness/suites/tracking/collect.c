@@ -168,7 +168,7 @@ collect_find_old(const struct collection *c, const struct night_runs *r)
 }
 
 /* Returns the scenario that a gate's trial has run, or NULL. That of a share
- * has only its own workload. */
+ * keeps the other workloads, whose load the bug may need. */
 static json_t *
 collect_load_scenario(struct collection *c, const struct ledger_trial *t,
                       const struct gate_row *row)
@@ -184,7 +184,6 @@ collect_load_scenario(struct collection *c, const struct ledger_trial *t,
                            &(struct error){0});
     if (scenario != NULL && t->share != NULL) {
         more_workloads_put_first(scenario, t->share);
-        json_object_del(scenario, MORE_WORKLOADS_KEY);
         json_object_set_new(scenario, "id", json_string(t->scenario));
     }
     scenario = scenario ?: gate_row_scenario(row);
