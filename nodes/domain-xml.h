@@ -19,7 +19,7 @@ struct domain_spec {
     unsigned memory_mib, vcpus;
     const char *image_dir, *config_path, *data_path, *console_path;
     const char *data_socket; /* of the platter that serves data_path; or NULL */
-    /* Of a guest that is saved or restored; otherwise NULL. */
+    /* These are NULL unless the guest is saved or restored. */
     const char *shared_path, *init_socket;
     uint16_t switch_port, qemu_port; /* the cluster NIC's two ends */
     const struct forward *forwards;  /* host to guest TCP, SSH included */

@@ -50,8 +50,8 @@ renew_describe_file(struct buf *out, const char *path)
     buf_printf(out, "%s %s\n", path, text ?: "");
 }
 
-/* Has the values that can be set below /proc/sys, and the names in /dev of what
- * is no device. */
+/* Appends the writable sysctls, and the names of the regular files and symbolic
+ * links in /dev. */
 static void
 renew_describe_trees(struct buf *out)
 {

@@ -239,7 +239,7 @@ restore_await(struct error *err)
     return r.port;
 }
 
-/* A write blocks while nobody listens, and the driver may have left. */
+/* A write would block if the driver has disconnected from the port. */
 void
 restore_finish(int port)
 {

@@ -295,8 +295,8 @@ disturbances_last_fault_event(const struct table *t)
 }
 
 /* A deadline may be set under one fault and checked under another, so steps in
- * both directions add up. The pause of a machine is no skew, so the limit does
- * not cover it. */
+ * both directions add up. A paused machine does not count as clock skew, so the
+ * limit does not cover it. */
 const struct fault_record *
 disturbances_first_skew(const struct table *t, unsigned except)
 {

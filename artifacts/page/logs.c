@@ -19,7 +19,7 @@
 #include "base/text/redact.h"
 
 #define LOGS_DAEMON "daemon.log"
-#define LOGS_OWN_SERVICE "ordeal-" /* begins the names of ours */
+#define LOGS_OWN_SERVICE "ordeal-" /* the prefix of Ordeal's services */
 #define LOGS_LAST_LINES 8u
 #define LOGS_FILE_BYTES_MAX (65u << 20)
 

@@ -29,7 +29,7 @@ struct night_runs {
     char *lead;     /* the first signature of the bug; NULL: they passed */
     char *scenario; /* the key of its file, or NULL */
     json_t *rate;   /* the failure_rate from a shrink, or NULL */
-    /* Of a row's failure: the gate's other runs with the bug's cause. */
+    /* A row's failure counts the gate's other runs with the bug's cause. */
     int64_t others, others_failed;
     struct strings despite; /* of passes: the checkers with known findings */
     /* Those that a failure violated, or that passes did not put at risk. */

@@ -32,7 +32,7 @@ constexpr int32_t CHANNEL_WINDOW_BYTES = 1 << 30;
 struct channel_link {
     char *node, *host;
     uint16_t port;
-    nghttp2_session *session; /* NULL: there is no connection */
+    nghttp2_session *session; /* NULL while disconnected */
     int fd;
     SSL *tls; /* NULL: plain text */
     bool has_read, is_unwritable;
